@@ -29,6 +29,27 @@ import Testing
         #expect(try key.eval(source) == .integer(10_000_000))
     }
 
+    /// Lua's hash skips the bytes in which these strings differ, so each would be compared with all before it.
+    @Test func `many similar strings fit into the time, and each stays equal only to itself`() throws {
+        let source = """
+            local function job(number) return number .. ('x'):rep(255) end
+            local known = {[job(100007)] = true}
+            for _ = 1, 3 do
+                local jobs = redis.call('lrange', KEYS[1], 0, -1)
+                for i = 1, 100 do assert(jobs[i] == ARGV[i] and jobs[i + 100] == ARGV[i] and jobs[i] ~= jobs[i + 1]) end
+                assert(known[jobs[7]] and not known[jobs[8]] and job(100050) == jobs[50])
+            end
+            return #ARGV
+            """
+        let jobs = (100_001...130_000).map { "\($0)" + String(repeating: "x", count: 255) }
+        let first = jobs.prefix(100).map { ByteBuffer(string: $0) }
+        let push = [ByteBuffer(string: "rpush"), ByteBuffer(string: "k")] + first + first
+        var state = ProgramState(nil, wall: 0, valueByteLimit: 1 << 20)
+        let program = Program([.command(push), .script(script(source, arguments: jobs))])
+        let replies = try program.run(on: &state, within: .seconds(2), scripts: key.engine.run)
+        #expect(replies == [.integer(200), .integer(30_000)])
+    }
+
     /// A table of 30 entries whose length is 2^29.
     private static let sparse =
         "local t = {\((0...29).map { "[\(1 << $0)] = 1" }.joined(separator: ", "))} "
@@ -159,7 +180,7 @@ import Testing
             let outcome = try key.eval(
                 "local ok, found = pcall(string.find, ARGV[1], ARGV[2]) "
                     + "return ok and found or found == 'unfinished capture' or nil", subject, prefix)
-            let costly = try? key.eval("pcall(string.find, ARGV[1], ARGV[2] .. ('y?'):rep(250))", subject, prefix)
+            let costly = try? key.eval("pcall(string.find, ARGV[1], ARGV[2] .. ('y?'):rep(255))", subject, prefix)
             #expect((costly == nil) == (outcome != .null), "\(prefix) in \(subject.debugDescription)")
             matches += costly == nil ? 1 : 0
         }

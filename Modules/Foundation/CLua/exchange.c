@@ -6,6 +6,8 @@
 
 /// The host needs more memory for a value than its few bytes here, so their number has a limit too.
 enum { bytes_per_value = 16 };
+/// The number of entries from which a table is imported with a shelf (strings.c).
+enum { large_table = 64 };
 
 const void *toystore_lua_exchanged(const toystore_lua *sandbox, size_t *count) {
     *count = sandbox->exchanged;
@@ -109,7 +111,7 @@ void toystore_lua_export_arguments(lua_State *L) {
 #define READ(type, cursor) (*(type *)memcpy(&(type){0}, (*(cursor) += sizeof(type)) - sizeof(type), sizeof(type)))
 
 // The host has encoded the value, so it is well formed.
-static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor, int depth) {
+static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor, int depth, struct shelf *shelf) {
     check_time(sandbox);
     toystore_lua_tag tag = READ(toystore_lua_tag, cursor);
     switch (tag) {
@@ -123,7 +125,7 @@ static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor,
         return lua.pushnumber(L, READ(double, cursor));
     case toystore_lua_tag_string: {
         uint32_t count = READ(uint32_t, cursor);
-        lua.pushlstring(L, *cursor, count);
+        toystore_lua_push_string(sandbox, L, shelf, *cursor, count);
         *cursor += count;
         return;
     }
@@ -131,15 +133,18 @@ static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor,
         uint32_t elements = READ(uint32_t, cursor), fields = READ(uint32_t, cursor);
         make_room(sandbox, L, depth);
         lua.createtable(L, elements, fields);
+        struct shelf own = {.size = (size_t)elements + fields};
+        if (!shelf && own.size >= large_table) shelf = &own;
         for (uint32_t index = 1; index <= elements; index++) {
-            push_value(sandbox, L, cursor, depth + 1);
+            push_value(sandbox, L, cursor, depth + 1, shelf);
             lua.rawseti(L, -2, index);
         }
         while (fields--) {
-            push_value(sandbox, L, cursor, depth + 1);
-            push_value(sandbox, L, cursor, depth + 1);
+            push_value(sandbox, L, cursor, depth + 1, shelf);
+            push_value(sandbox, L, cursor, depth + 1, shelf);
             lua.rawset(L, -3);
         }
+        toystore_lua_clear_shelf(sandbox, &own);
     }
     }
 }
@@ -147,5 +152,5 @@ static void push_value(toystore_lua *sandbox, lua_State *L, const char **cursor,
 void toystore_lua_import(lua_State *L) {
     toystore_lua *sandbox = sandbox_of(L);
     const char *cursor = sandbox->exchange;
-    push_value(sandbox, L, &cursor, 0);
+    push_value(sandbox, L, &cursor, 0, NULL);
 }

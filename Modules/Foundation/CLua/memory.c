@@ -20,10 +20,6 @@ enum {
     first_collection = 2 << 20,
 };
 
-static bool is_in_arena(const struct heap *heap, const void *bytes) {
-    return (uintptr_t)bytes - (uintptr_t)heap->arena < arena_size;
-}
-
 static void release(struct heap *heap, void *bytes, size_t size) {
     if (!bytes || is_in_arena(heap, bytes)) return;
     struct block *block = (struct block *)bytes - 1;

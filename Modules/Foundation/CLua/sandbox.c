@@ -214,6 +214,7 @@ static int open_libraries(lua_State *L) {
 static void prepare(toystore_lua *sandbox, struct text *prelude) {
     lua_State *L = sandbox->state = lua.newstate(toystore_lua_allocate, sandbox);
     lua.gc(L, LUA_GCSTOP, 0);
+    toystore_lua_find_strings(sandbox);
     lua.pushcclosure(L, note_line, 0);
     lua.pushcclosure(L, start, 0);
     if (lua.cpcall(L, open_libraries, NULL) || lua.load(L, read_source, prelude, "=prelude")) return;

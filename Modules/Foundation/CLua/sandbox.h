@@ -36,8 +36,14 @@ struct heap {
     size_t next_collection;
 };
 
+static inline bool is_in_arena(const struct heap *heap, const void *bytes) {
+    return (uintptr_t)bytes - (uintptr_t)heap->arena < arena_size;
+}
+
 struct toystore_lua {
     lua_State *state;
+    /// Lua's table of all strings, or NULL if the library has an unknown layout.
+    struct string_table *strings;
     struct heap heap;
     char *exchange;
     size_t exchanged, exchange_capacity, exchanged_values;
@@ -137,6 +143,22 @@ void toystore_lua_export(lua_State *L, int index);
 void toystore_lua_export_arguments(lua_State *L);
 /// Pushes the value in the exchange.
 void toystore_lua_import(lua_State *L);
+
+// strings.c
+
+/// A hash table for strings that are taken out of Lua's. Its chains are allocated at the first collision.
+struct shelf {
+    struct string **chains;
+    size_t size;
+};
+
+/// Looks for Lua's table of strings, while the whole state is in the arena.
+void toystore_lua_find_strings(toystore_lua *sandbox);
+/// Pushes a string. With a shelf, nothing else may create a string or run the collector until that is cleared.
+void toystore_lua_push_string(
+    toystore_lua *sandbox, lua_State *L, struct shelf *shelf, const char *bytes, size_t count);
+/// Returns all strings to Lua, and frees the shelf.
+void toystore_lua_clear_shelf(toystore_lua *sandbox, struct shelf *shelf);
 
 // guards.c
 
