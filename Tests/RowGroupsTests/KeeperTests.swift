@@ -84,7 +84,7 @@ private final class Replica: LocalGroup {
     private func change(_ numbers: Range<Int>, in tree: StoredTree, removes: Bool = false) throws -> Swap {
         let before = tree.pages
         try tree.run { rows in
-            if removes { return try rows.remove(keys(numbers)) }
+            if removes { return _ = try rows.remove(keys(numbers)) }
             for number in numbers { try rows.set(key(number), to: bytes("9876543210")) }
         }
         let names = Set(before.keys).symmetricDifference(tree.pages.keys).sorted { $0.description < $1.description }

@@ -109,37 +109,38 @@ struct Page: Equatable, Sendable {
         KeyRange(start: children[index].start, end: index + 1 < children.count ? children[index + 1].start : nil)
     }
 
-    func child(for key: ByteBuffer) -> Int? { children.isEmpty ? nil : childCount(before: key, orAt: true) - 1 }
-
-    @inline(__always)
-    func top(for key: ByteBuffer) -> Subtree.Top? { child(for: key).map { children[$0].top } }
-
-    /// Returns the children that have keys of a range, which must not be empty.
-    func children(in range: KeyRange) -> Range<Int> {
-        guard let first = child(for: range.start) else { return 0..<0 }
-        return first..<(range.end.map { childCount(before: $0, orAt: false) } ?? children.count)
-    }
-
-    /// Returns how many children start before a key. The first always counts.
-    private func childCount(before key: ByteBuffer, orAt includesKey: Bool) -> Int {
-        key.withUnsafeReadableBytes { wanted in
-            var low = 1
-            var high = children.count
-            while low < high {
-                let middle = (low + high) / 2
-                let sign = children[middle].start.withUnsafeReadableBytes { order($0, wanted) }
-                if sign < 0 || sign == 0 && includesKey { low = middle + 1 } else { high = middle }
-            }
-            return low
-        }
-    }
-
     /// Replaces some children by subtrees with the same keys.
     mutating func replace(_ range: ClosedRange<Int>, with subtrees: [Subtree]) {
         let start: ByteBuffer = children[range.lowerBound].start
         children.replaceSubrange(range, with: subtrees)
         if !subtrees.isEmpty { children[range.lowerBound].start = start }
         if !children.isEmpty { children[0].start = ByteBuffer() }
+    }
+}
+
+// A search takes only the children, so that it does not copy their page.
+extension [Subtree] {
+    /// Returns the child to which a key belongs.
+    func child(for key: ByteBuffer) -> Int? { isEmpty ? nil : starts(before: key, orAt: true) - 1 }
+
+    /// Returns the children that have keys of a range, which must not be empty.
+    func overlapping(_ range: KeyRange) -> Range<Int> {
+        guard let lower = child(for: range.start) else { return 0..<0 }
+        return lower..<(range.end.map { starts(before: $0, orAt: false) } ?? count)
+    }
+
+    /// Returns how many children start before a key. The first always counts.
+    private func starts(before key: ByteBuffer, orAt includesKey: Bool) -> Int {
+        key.withUnsafeReadableBytes { wanted in
+            var low = 1
+            var high = count
+            while low < high {
+                let middle = (low + high) / 2
+                let sign = self[middle].start.withUnsafeReadableBytes { order($0, wanted) }
+                if sign < 0 || sign == 0 && includesKey { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
     }
 }
 

@@ -77,12 +77,12 @@ final class PageReader {
     }
 
     func value(for key: ByteBuffer, below parent: Page) throws(GroupFailure) -> ByteBuffer? {
-        var next: Subtree.Top? = parent.top(for: key)
-        while let top = next {
-            let current = try shared(top)
+        var children = parent.children
+        while let index = children.child(for: key) {
+            let current = try shared(children[index].top)
             let place = current.page.rows.search(key)
             if place.isFound { return current.page.rows.value(at: place.index) }
-            next = current.page.top(for: key)
+            children = current.page.children
         }
         return nil
     }
@@ -90,7 +90,7 @@ final class PageReader {
     /// Returns the number of rows before a key, or of all rows.
     func rank(of key: ByteBuffer?, in current: Page) throws(GroupFailure) -> Int {
         let own: Int = current.rows.rowCount(of: key.map { 0..<current.rows.search($0).index } ?? current.rows.indices)
-        guard let key, let index = current.child(for: key) else {
+        guard let key, let index = current.children.child(for: key) else {
             return current.children.reduce(own) { $0 + $1.rowCount }
         }
         return try current.children[..<index].reduce(own) { $0 + $1.rowCount }

@@ -34,7 +34,7 @@ struct RangeScan {
     private mutating func descend(into page: Page, visit: Visit) throws(GroupFailure) -> Bool {
         let own = page.rows.indices(in: range)
         if !own.isEmpty { cursors.append(Cursor(rows: page.rows, rest: own)) }
-        var children = page.children(in: range)
+        var children = page.children.overlapping(range)
         while let index = isReversed ? children.popLast() : children.popFirst() {
             guard try descend(into: reader.shared(page.children[index].top).page, visit: visit) else { return false }
             if children.isEmpty { break }
