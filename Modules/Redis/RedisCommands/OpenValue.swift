@@ -78,8 +78,6 @@ package final class OpenValue: KeyValue {
     /// Stores a changed string, which keeps its media type too.
     func store(changed string: ByteBuffer) throws { try store(string, contentType: value?.contentType ?? "") }
 
-    /// Changes the string in place, after it has got enough zeros at its end to have at least `length` bytes.
-    /// `change` returns whether it has written.
     func stringLength() throws -> Int { try string()?.readableBytes ?? 0 }
 
     func string(in range: Range<Int>) throws -> ByteBuffer { try string()?.part(range) ?? ByteBuffer() }

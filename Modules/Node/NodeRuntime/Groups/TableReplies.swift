@@ -18,7 +18,7 @@ struct TableReplies: Sendable {
             byteCount += result.byteCount
             switch result {
             case .written, .rejected: isRead = false
-            case .items, .page: break
+            case .items, .page, .partialPage: break
             }
         }
         unread.change(by: byteCount)
