@@ -192,6 +192,19 @@ import WireFormat
         #expect(cluster.script.nodes[2].reader.damagedRecords == 0)
     }
 
+    @Test func `a burial can be repeated, and a late one hides no head`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(3)
+        for host in 0..<2 { #expect(try call(.buryHead, in: cluster, at: host) == .written) }
+        #expect(try call(.readHead(isAtomic: false), in: cluster) == .read(GroupKeys.lossMark))
+        #expect(try call(.swapHead(from: nil, to: bytes(1)), in: cluster) == .outdated)
+        #expect(try call(.swapHead(from: GroupKeys.lossMark, to: bytes(1)), in: cluster) == .written)
+        #expect(try call(.buryHead, in: cluster) == .written)
+        #expect(try call(.readHead(isAtomic: false), in: cluster) == .read(bytes(1)))
+        #expect(try call(.swapHead(from: GroupKeys.lossMark, to: bytes(2)), in: cluster) == .outdated)
+        #expect(try call(.swapHead(from: bytes(1), to: nil), in: cluster) == .written)
+        #expect(try call(.readHead(isAtomic: false), in: cluster) == .read(nil))
+    }
+
     @Test func `a restored node keeps its pages, gives up its head, and quarantines neither`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3) {
             $0.reaping.period = .seconds(5)

@@ -170,13 +170,13 @@ private final class Replica: LocalGroup {
         #expect(tree.pages.keys.flatMap(replica.handOver) == [.keepNothing])
     }
 
-    @Test(arguments: [false, true])
-    func `a tombstone ends the kept state, unless it buries a damaged head`(isDamaged: Bool) throws {
+    @Test func `the kept state outlasts the burial of a head, but not its delete`() throws {
         let tree = try StoredTree(rows: 400)
         let replica = Replica(of: tree)
         replica.commit([try change(0..<100, in: tree).head])
-        if isDamaged { replica.earlierHead = nil }
-        replica.keeper.noteTombstone(in: replica)
-        #expect(replica.commit([]) == (isDamaged ? [] : [.release]))
+        #expect(replica.commit([.head(GroupKeys.lossMark)]) == [])
+        #expect(replica.commit([.head(GroupHead.standIn(id: 1).encoded)]) == [])
+        replica.keeper.note(head: nil)
+        #expect(replica.commit([]) == [.release])
     }
 }

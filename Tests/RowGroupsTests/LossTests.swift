@@ -39,6 +39,13 @@ import Testing
         #expect(nodes.send("install 1, get a").text == "1")
     }
 
+    @Test func `a group is not empty if its runner has ended just after the burial`() {
+        let next = Nodes()
+        next.head = GroupKeys.lossMark
+        #expect(next.send("get a").text == "not applied: damaged")
+        #expect(next.send("clear, set a 1, get a").text == "1")
+    }
+
     @Test(arguments: UInt64(0)..<12)
     func `giving up lost pages keeps exactly the rows that could be read`(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)

@@ -118,7 +118,7 @@ final class Nodes {
         switch call {
         case .readHead: return isHeadLost ? .headIsLost : .read(head)
         case .buryHead:
-            if isHeadLost { head = nil }
+            if isHeadLost { head = GroupKeys.lossMark }
             isHeadLost = false
         case .swapHead where isHeadLost: return .failed(.timeout, isCertain: true)
         case .readPage(_, isFromAll: true) where isOwnerDown: return .failed(.timeout, isCertain: true)

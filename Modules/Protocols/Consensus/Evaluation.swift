@@ -56,7 +56,7 @@ struct Evaluation {
     mutating func apply(_ operation: AtomicOperation) -> KeyResponse {
         guard canJudgeExpiry(readerTime: operation.readerTime) else { return .failed(Self.clocksAreUnread) }
         if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
-        let values = operation.siblings == .all ? object.liveSiblings(at: wall) : lastValue
+        let values = operation.siblings == .all ? allValues : lastValue
         do throws(KeyFailure) {
             if operation.needsOneValue, values.count > 1 { throw Self.hasSiblings }
             let old = values.first
@@ -103,6 +103,13 @@ struct Evaluation {
 
     /// A node reads the others' clocks within moments of reaching them.
     private static let clocksAreUnread: KeyFailure = .busy(retryAfterMilliseconds: 100)
+
+    private var allValues: [Sibling] {
+        let values = object.liveSiblings(at: wall)
+        guard values.count > 1 else { return values }
+        let unmarked = values.filter { $0.value?.bytes != AtomicOperation.lossMark }
+        return unmarked.isEmpty ? [values[0]] : unmarked
+    }
 
     private var lastValue: [Sibling] { object.latest(at: wall).map { [$0] } ?? [] }
 

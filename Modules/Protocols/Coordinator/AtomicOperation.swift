@@ -15,6 +15,10 @@ import StateMachines
 ///
 /// It is a class so that it takes one word in a request.
 package final class AtomicOperation: Equatable, Sendable {
+    /// The value with which a plain write replaces the damaged copies of a group's head. That write can be late or
+    /// repeated, so an operation sees it only once, and not beside another value.
+    package static let lossMark: ByteBuffer = ClosedKeys.prefix
+
     /// What the key must be like for the change to be made.
     package enum Condition: Equatable, Sendable {
         case always

@@ -60,9 +60,6 @@ struct GroupKeepers {
         guard let index = index(ofKey: key) else { return }
         if !due.contains(index) { due.append(index) }
         switch change {
-        case .head(let object?) where object.isDeleted(at: 0):
-            let local = groups[index].local
-            groups[index].keeper.noteTombstone(in: local)
         case .head(let object):
             groups[index].keeper.note(head: object.flatMap(GroupKeys.slice))
         case .pageIsDeleted:

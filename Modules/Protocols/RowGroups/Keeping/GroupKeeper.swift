@@ -78,11 +78,6 @@ package struct GroupKeeper {
         isHeadReadable = root != nil || head == nil
     }
 
-    /// Notes that the batch stores a tombstone for the head. One that buries a damaged head deletes no rows.
-    package mutating func noteTombstone(in group: some LocalGroup) {
-        if !isKeeping || group.earlierHead != nil { note(head: nil) }
-    }
-
     package mutating func note(deleted page: PageName) { deleted.append(page) }
 
     /// Notes that the batch drops a page because the group has other owners.

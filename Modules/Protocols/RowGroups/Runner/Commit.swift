@@ -82,7 +82,9 @@ struct Commit {
         case (.swapping(let proposal), .written):
             return .committed(proposal)
         case (.burying(let standIn), .written):
-            enter(.storing(standIn: standIn), .swapHead(from: nil, to: standIn.bytes), &context)
+            store(standIn, &context)
+        case (_, .read(let bytes)) where bytes == GroupKeys.lossMark:
+            store(KnownHead(GroupHead.standIn(id: context.generator.next())), &context)
         case (.storing(let standIn), .written):
             return .outdated(standIn)
         case (.swapping, .outdated), (.storing, .outdated):
@@ -133,6 +135,10 @@ struct Commit {
         phase = .writingPages(proposal, next: end)
         guard calls.isEmpty || PlantedBug.headPrecedesItsPages.isPlanted && end == proposal.pages.count else { return }
         enter(.swapping(proposal), .swapHead(from: batch.base.bytes, to: proposal.next?.bytes), &context)
+    }
+
+    private mutating func store(_ standIn: KnownHead, _ context: inout GroupContext) {
+        enter(.storing(standIn: standIn), .swapHead(from: GroupKeys.lossMark, to: standIn.bytes), &context)
     }
 
     private mutating func runAgain(_ context: inout GroupContext) {

@@ -19,6 +19,7 @@ package struct GroupKeys: Sendable {
     private static let timeout: Int64 = Duration.seconds(2).nanoseconds
 
     package static let standard: GroupKeys = GroupKeys()
+    static let lossMark: ByteBuffer = AtomicOperation.lossMark
 
     package func head(of group: ByteBuffer) -> ByteBuffer { key(of: group, kind: .head) }
 
@@ -52,7 +53,8 @@ package struct GroupKeys: Sendable {
         case .buryHead:
             // A damaged copy does not vote, so only a plain write replaces it. This one has seen no value to remove.
             let write = PutRequest(
-                key: head(of: group), content: .tombstone, seeing: .seen(CausalContext()), options: options)
+                key: head(of: group), content: .value(Self.lossMark, contentType: contentType),
+                seeing: .seen(CausalContext()), options: options)
             return .key(.put(write))
         case .readPage(let name, let isFromAll):
             if isFromAll { options.read = .all }
@@ -85,15 +87,18 @@ package struct GroupKeys: Sendable {
         }
     }
 
-    /// Returns the bytes of a head or a page. All values of a page are the same, and a head has only one.
+    /// Returns the bytes of a head or a page. All values of a page are the same. A head has one, besides loss marks.
     package static func value(of object: Object) -> ByteBuffer? { slice(of: object)?.detached }
 
     /// Returns the same without a copy, for an object that does not share its memory with other messages.
     package static func slice(of object: Object) -> ByteBuffer? {
+        var mark: ByteBuffer?
         for sibling in object.liveSiblings(at: 0) {
-            if case .value(let bytes, _) = sibling.content { return bytes }
+            guard case .value(let bytes, _) = sibling.content else { continue }
+            guard bytes == lossMark else { return bytes }
+            mark = bytes
         }
-        return nil
+        return mark
     }
 
     private static func result(of failure: KeyFailure) -> StoreResult {

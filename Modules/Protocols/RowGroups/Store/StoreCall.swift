@@ -6,7 +6,7 @@ package enum StoreCall: Equatable, Sendable {
     case readHead(isAtomic: Bool)
     /// A compare-and-swap, in which `nil` stands for no value. The two differ.
     case swapHead(from: ByteBuffer?, to: ByteBuffer?)
-    /// A write that replaces the damaged copies of a head by no value. It leaves any head that can be read as it is.
+    /// A write that replaces the damaged copies of a head by the loss mark. A head that can be read stays as it is.
     case buryHead
     /// A strict read of a majority of the owners, or of all.
     case readPage(PageName, isFromAll: Bool)
