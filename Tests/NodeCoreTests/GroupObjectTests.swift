@@ -192,6 +192,23 @@ import WireFormat
         #expect(cluster.script.nodes[2].reader.damagedRecords == 0)
     }
 
+    @Test func `a store that gives up its damaged pages keeps a damaged head`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(1)
+        try fill(cluster, pages: 3)
+        try cluster.stop(0)
+        for key in [keys.head(of: group), keys.page(name(0), of: group)] {
+            RecordDamage.flipValues(of: key, at: cluster.hosts[0])
+        }
+        try cluster.start(0)
+        cluster.run(.seconds(5))
+        #expect(try call(.readPage(name(0), isFromAll: false), in: cluster) != .read(bytes(10)))
+        cluster.run(.seconds(30))
+        try cluster.script.nodes[0].store.forgetLoss()
+        try cluster.script.nodes[0].store.commit()
+        #expect(usage(in: cluster).map(\.records) == [3])
+        #expect(try call(.readHead(isAtomic: false), in: cluster) != .read(nil))
+    }
+
     @Test func `a burial can be repeated, and a late one hides no head`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3)
         for host in 0..<2 { #expect(try call(.buryHead, in: cluster, at: host) == .written) }

@@ -33,14 +33,18 @@ struct ObjectRemover {
         }
     }
 
-    /// Drops the damaged objects of groups that the copies of the other holders have not replaced. If those have
-    /// discarded a page, nothing else ever would.
-    func dropUnrestoredOfGroups(in batch: inout Batch) {
+    /// Drops the damaged pages that the copies of the other holders have not replaced. If those have discarded a page,
+    /// nothing else ever would. A damaged head stays, because it shows that its group is not empty.
+    func dropUnrestoredPages(in batch: inout Batch) {
         for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] {
             let entries = reader.entries(of: token)
-            guard entries.count == 1 else { continue }
-            // The index does not tell a page from a head, which may have had a vote.
-            reader.countForgetting()
+            // A bad sector may have become readable again.
+            guard entries.count == 1, let records = try? reader.engine.read(entries, in: .objects), records[0] == nil
+            else { continue }
+            let key: ByteBuffer? = reader.key(of: entries[0])
+            if let key, !ClosedKeys.isPage(key) { continue }
+            // Without its key, it may have been a head with a vote.
+            if key == nil { reader.countForgetting() }
             batch.drop(unreadable: entries[0])
         }
     }

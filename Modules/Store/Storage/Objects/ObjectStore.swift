@@ -444,12 +444,12 @@ public final class ObjectStore {
     /// Whether records may be missing, so that no partition is certain to be complete.
     public var mayLackRecords: Bool { reader.mayLackRecords }
 
-    /// Notes that the missing records have been recovered or given up. The next commit drops the objects of groups
+    /// Notes that the missing records have been recovered or given up. The next commit drops the pages of groups
     /// that are still damaged.
     public func forgetLoss() throws(StorageFailure) {
         if !reader.isComplete { reader.countForgetting() }
         try engine.forgetLoss()
-        remover.dropUnrestoredOfGroups(in: &batch)
+        remover.dropUnrestoredPages(in: &batch)
     }
 
     /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could
