@@ -21,7 +21,7 @@ struct PartSelection: ParsableArguments {
     var newName: String?
     @Flag(help: "With --atomic-db or --table: replace what the cluster has there, in one step.")
     var replace: Bool = false
-    @Flag(help: "With --table: if lost data is in the way, give it up even if other tables may have had items there.")
+    @Flag(help: "With --table: if lost data is in the way, do what repair --accept-loss does, to all tables.")
     var acceptLoss: Bool = false
 
     var isEmpty: Bool { atomicDb.isEmpty && table.isEmpty }

@@ -91,11 +91,23 @@ struct Restore: Verb {
             let restore = try await PartRestore(of: backup, through: links, by: rule, at: rate, on: console)
             let first: [PartReport] = try await restore.restore(parts)
             let blocked: [BackupPart] = first.filter(\.hasMetLoss).map(\.part)
-            guard !blocked.isEmpty, try await giveUpLoss(for: blocked, through: links, on: console) else {
+            guard !blocked.isEmpty, let gaps = try await giveUpLoss(for: blocked, through: links, on: console) else {
                 return first
             }
             let second: [PartReport] = try await restore.restore(blocked)
-            return first.filter { !$0.hasMetLoss } + second
+            // A shard that has gone back has also lost what was restored just now.
+            let hasGoneBack: Bool = gaps.contains { $0.givenUp && $0.keptBy != nil }
+            let again = try await PartRestore(
+                of: backup, through: links, by: OverwriteRule(replaces: true), at: rate, on: console)
+            var others: [PartReport] = []
+            for report in first where !report.hasMetLoss {
+                if hasGoneBack, report.part.isTable, case .restored = report.outcome {
+                    others += try await again.restore([report.part])
+                } else {
+                    others.append(report)
+                }
+            }
+            return others + second
         }
         let restored: String = reports.filter { $0.shortfall == nil }.map { $0.sentence + "\n" }.joined()
         if !restored.isEmpty {
@@ -109,9 +121,9 @@ struct Restore: Verb {
         if let failure = CommandFailure(joining: failures) { throw failure }
     }
 
-    /// Gives up the lost data that keeps some tables from being restored, if the options allow it. Returns whether so.
+    /// Gives up the lost data that keeps some tables from being restored. Returns `nil` if the options forbid that.
     private func giveUpLoss(for parts: [BackupPart], through links: MemberLinks, on console: Console) async throws
-        -> Bool
+        -> [TableRecovery.Gap]?
     {
         let recovery = try TableRecovery(links, on: console)
         var replaced: [String] = []
@@ -120,12 +132,13 @@ struct Restore: Verb {
             let found = try await recovery.run(.survey)
             guard found.allSatisfy({ $0.shard != nil && Set($0.tables).isSubset(of: replaced) }) else {
                 console.remark(found.text + "That is not only data to be replaced. To give it up, add --accept-loss.\n")
-                return false
+                return nil
             }
         }
         console.ifInterrupted(say: "Lost items may count as absent now. Run the command again.")
-        console.remark(try await recovery.run(selection.acceptLoss ? .acceptAll : .accept(of: replaced)).text)
-        return true
+        let gaps = try await recovery.run(selection.acceptLoss ? .acceptAll : .accept(of: replaced))
+        console.remark(gaps.text)
+        return gaps
     }
 
     private func checkDamage(of backup: CheckedBackup) throws(CommandFailure) {
