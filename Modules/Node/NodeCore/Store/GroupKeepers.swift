@@ -42,18 +42,26 @@ struct GroupKeepers {
     }
 
     /// Adds the keepers' records to the batch. Call it just before each commit.
-    mutating func completeBatch() {
-        guard needsCommit || !store.groupChanges.all.isEmpty else { return }
+    ///
+    /// - Returns: The groups whose kept states the batch gives up, although they are not whole.
+    mutating func completeBatch() -> [String] {
+        guard needsCommit || !store.groupChanges.all.isEmpty else { return [] }
+        var abandoned: [String] = []
         for (key, change) in store.groupChanges.all { note(change, of: key) }
         for index in due {
             let local = groups[index].local
-            for effect in groups[index].keeper.decide(in: local, budget: budget) { carryOut(effect, in: local) }
+            let wasKeeping = groups[index].keeper.isKeeping
+            for effect in groups[index].keeper.decide(in: local, budget: budget) {
+                carryOut(effect, in: local)
+                if wasKeeping, effect == .keepNothing { abandoned.append(String(buffer: local.stored.name)) }
+            }
         }
         due.removeAll(keepingCapacity: true)
         budget = Self.batchBudget
         while let head = released.last, KeptRecords(ofHead: head, in: store).dropPages(limit: Self.dropLimit) {
             released.removeLast()
         }
+        return abandoned
     }
 
     private mutating func note(_ change: GroupChanges.Change, of key: ByteBuffer) {

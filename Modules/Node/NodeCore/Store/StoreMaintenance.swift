@@ -12,6 +12,8 @@ public struct StoreMaintenance {
     private let engine: any StorageEngine
     private var policy: MaintenancePolicy
     private(set) var keepers: GroupKeepers
+    /// The groups whose kept states the last batch has given up.
+    package private(set) var abandonedGroups: [String] = []
     private var throttle = CompactionThrottle()
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known. Compaction
     /// drops the bytes of these values.
@@ -40,7 +42,7 @@ public struct StoreMaintenance {
     /// Commits the batch. Returns the failure if some of it may not have been stored.
     public mutating func commit(into observations: inout Effects<StoreObservation>) -> StorageFailure? {
         defer { reportState(into: &observations) }
-        keepers.completeBatch()
+        abandonedGroups = keepers.completeBatch()
         // A commit without a batch may still write, to reserve epochs.
         let hasBatch = !store.isBatchEmpty
         let byteCount = hasBatch ? store.batchByteCount : 0

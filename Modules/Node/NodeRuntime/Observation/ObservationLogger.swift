@@ -42,6 +42,12 @@ struct ObservationLogger: Sendable {
         logger.warning("\(ailment); meanwhile it is passed over, and not ready")
     }
 
+    func noteAbandonedState(of group: String) {
+        logger.warning(
+            "this node is behind, and has given up its last whole state of a database or of a shard of the tables, because it lacks room or hands the data over; only the other owners have all of that data now",
+            metadata: ["group": "\(group)"])
+    }
+
     /// Logs that two calls of DynamoDB's interface had the same invocation ID and the same body.
     func noteCollision(in table: String) {
         logger.warning(

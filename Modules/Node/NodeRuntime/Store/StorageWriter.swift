@@ -57,6 +57,7 @@ final class StorageWriter: @unchecked Sendable {
         if hasBatch, failure == nil {
             observations.emit(.committed(bytes: byteCount, nanoseconds: began.nanoseconds(to: Clock.now())))
         }
+        for group in maintenance.abandonedGroups where failure == nil { observers.log?.noteAbandonedState(of: group) }
         unmeasuredBytes += byteCount
         if unmeasuredBytes >= 256 << 10 { measureMemory() }
         return failure
