@@ -1,6 +1,7 @@
 import Causality
 import Foundation
 import Hashing
+import NodeCore
 import StateMachines
 import Storage
 import Testing
@@ -44,6 +45,21 @@ import VirtualDisk
         var copied: Int = 0
         for _ in 0..<10 { copied += try engine.compactStep(budget: 1 << 20).bytesCopied }
         #expect(copied > 0 && store.reader.usage(of: 0...UInt64.max).keys == 1)
+    }
+
+    @Test func `a kept state in the documented layout is found`() throws {
+        let (store, engine): (ObjectStore, LogEngine) = try DamagedStoreTests.store(on: VirtualFileSystem())
+        let head: UInt64 = Token(key: Self.keys[1]).value
+        var batch = WriteBatch()
+        for key in Self.keys[1...2] {
+            batch.put(.meta, token: Token(key: key).value, key: key, value: key, hash: head, state: .deleted)
+        }
+        _ = try engine.append(batch, durability: .sync)
+        let stored = StoredGroup(Self.group, in: store.reader, tokenSpace: store.tokenSpace)
+        #expect(KeptRecords.heads(in: store.reader).map { $0.key } == [Self.keys[1]])
+        #expect(KeptRecords(ofHead: head, in: store).hasPages)
+        #expect(try stored.record() == Self.keys[1] && stored.head == nil)
+        #expect(stored.page(PageName(head: 1, version: 2, number: 3)) == Self.keys[2])
     }
 
     @Test func `a stored head and its pages are found, and do not count as keys`() throws {
