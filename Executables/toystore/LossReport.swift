@@ -15,6 +15,10 @@ struct LossReport: Encodable {
         }
     }
 
+    private static let blindSpot: String =
+        "Recent writes can be lost without a trace. If two owners' disks are gone, or a node has had --accept-loss on, "
+        + "tables need toystore repair --accept-loss, and then toystore repair --rebuild-indexes.\n"
+
     let gaps: [TableRecovery.Gap]
     let warnings: [String]
     let damagedAtomicDatabases: [Int]
@@ -62,7 +66,7 @@ struct LossReport: Encodable {
     var text: String {
         let databases: [String] = damagedAtomicDatabases.map { "atomic database \($0) has lost data\n" }
         let lines = gaps.text + (databases + earlierStates.map(\.line)).joined()
-        return lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines
+        return (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + Self.blindSpot
     }
 
     /// The ways out of what is still damaged, if anything is.

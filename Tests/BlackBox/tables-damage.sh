@@ -39,6 +39,7 @@ create items
 for name in marked other; do put items "$name" "${name^^}$large"; done
 succeeds "$toystore" backup backup
 succeeds "$toystore" repair --lost
+prints 'repair --rebuild-indexes' "$toystore" repair --lost
 
 echo "a page of the only table"
 damage 'tables have lost data.*--replace'
