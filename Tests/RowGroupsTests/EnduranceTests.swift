@@ -123,6 +123,18 @@ import Testing
         #expect(nodes.send("get a").text == "x")
     }
 
+    @Test(arguments: [("1 asks 0", "pending"), ("0 swapHead", "unknown: unavailable")])
+    func `a transfer gives a request more time only if it holds up the pings`(held: String, outcome: String) {
+        nodes.send("set a", at: 1)
+        nodes.holding = [held]
+        nodes.send("add a x", at: 1, outlasts: .busyRunner)
+        for _ in 0..<16 {
+            nodes.wait(seconds: 0.5)
+            nodes.tell(1, .transferring(Nodes.id(0)))
+        }
+        #expect(outcomes[1] == outcome)
+    }
+
     @Test func `a runner is at work while its pages are written`() {
         var limits = GroupLimits.small
         limits.pageBytes = 64

@@ -70,7 +70,8 @@ struct GroupSender {
     mutating func noteTransfer(with node: NodeID, at now: Instant) {
         guard node == runner else { return }
         silentTicks = 0
-        lastWork = now
+        // If answers get through, the transfer is that of other groups, and is not what delays these requests.
+        if ticksSinceAnswer > 2 { lastWork = now }
     }
 
     mutating func lose(_ node: NodeID, _ context: inout GroupContext) {
