@@ -28,6 +28,16 @@ import Testing
         #expect(admit(50_000, worker, times: 2) == 1)
     }
 
+    @Test(arguments: [(1000, 1), (5000, 0)])
+    func `the room for a large job outlasts a batch of small ones, and then fades`(others: Int, admitted: Int) {
+        admit(-500_000, .work(jobs: 1))
+        for _ in 0..<others {
+            admit(-100, .work(jobs: 1))
+            admit(100, worker)
+        }
+        #expect(admit(500_000, worker) == admitted)
+    }
+
     @Test func `a worker gets over a refusal`() {
         #expect(admit(1000, worker) == 0)
         admit(-1000, .work(jobs: 1))

@@ -24,8 +24,10 @@ struct ReserveLedger: Sendable {
 
     private var freedBytes: Int = 0
     private var jobCount: Int = 0
-    /// About the size of the last eight jobs, which their workers may have yet to write back.
+    /// About the size of the last eight jobs.
     private var recentJobBytes: Int = 0
+    /// What workers may have yet to write back: the peak of that size, which fades over thousands of other jobs.
+    private var heldJobBytes: Int = 0
     /// Never iterated.
     private var spentBytes: [String: Int] = [:]
     /// What the rows have taken of the part for removals, and not given back.
@@ -45,6 +47,7 @@ struct ReserveLedger: Sendable {
         if case .work(let jobs) = purpose, jobs > 0 {
             jobCount += jobs
             recentJobBytes += freed / jobs - recentJobBytes / 8
+            heldJobBytes = max(recentJobBytes, heldJobBytes - heldJobBytes / 2048)
         }
         return true
     }
@@ -57,7 +60,7 @@ struct ReserveLedger: Sendable {
             return false
         case (.bookkeeping(let kind, let bytesPerJob), .work):
             let earned = allowance + freedBytes + jobCount * bytesPerJob
-            return charge(growth, to: kind, earned: earned, balanceLimit: 4 * allowance + 2 * recentJobBytes)
+            return charge(growth, to: kind, earned: earned, balanceLimit: 4 * allowance + 2 * heldJobBytes)
         case (.work, .work):
             return !PlantedBug.fullStoreRefusesWorkers.isPlanted
         case (.work, .removal):
