@@ -54,6 +54,14 @@ import Testing
         #expect(nodes.pages.isEmpty)
     }
 
+    @Test func `the refusal of a large change names the setting`() {
+        var limits = GroupLimits.small
+        limits.programBytes = 10_000
+        limits.programAdvice = "see --setting"
+        let reason = Nodes(limits).send("fill 1000")?.failure?.reason
+        #expect(reason == "the change has more than 10000 bytes: change less at once (see --setting)")
+    }
+
     @Test func `the receipt of an output above 64 MiB has all of it`() throws {
         var limits = GroupLimits()
         limits.programBytes = .max

@@ -28,6 +28,8 @@ package struct GroupLimits: Sendable {
     package var gapRows: Int = 256
     /// What one program may write, together with the pages that it rewrites. Removed rows do not count.
     package var programBytes: Int = 64 << 20
+    /// How an operator can raise that limit, for its refusal.
+    package var programAdvice: String?
     /// A batch begins no further program once its programs have written and returned this much.
     package var batchBytes: Int = 1 << 20
     /// The outputs that a head keeps for senders. Further ones go into pages.

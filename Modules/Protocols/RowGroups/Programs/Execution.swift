@@ -154,8 +154,8 @@ struct Execution {
         let rows: GroupRows = openRows(wokenBy: key)
         rows.isStoreFull = batch.shortage != nil
         let end: ProgramEnd
-        do { end = try interpreter(program, rows) } catch { throw rows.failure ?? error }
-        if let failure = rows.failure { throw failure }
+        do { end = try interpreter(program, rows) } catch { throw firstFailure(of: rows) ?? error }
+        if let failure = firstFailure(of: rows) { throw failure }
         guard outputBytes + end.output.readableBytes <= batch.limits.messageBytes else {
             throw .tooLarge("the reply", limit: batch.limits.messageBytes)
         }
@@ -163,6 +163,13 @@ struct Execution {
         byteCount += end.output.readableBytes
         proposal.usedCopies += rows.usedCopies
         return (end, rows)
+    }
+
+    private func firstFailure(of rows: GroupRows) -> GroupFailure? {
+        guard let failure = rows.failure, failure.kind == .tooLarge, let advice = batch.limits.programAdvice,
+            rows.editor.byteCount > batch.limits.programBytes
+        else { return rows.failure }
+        return GroupFailure(.tooLarge, "\(failure.reason): change less at once (\(advice))")
     }
 
     private mutating func admit(_ growth: Int, for purpose: ProgramPurpose) throws(GroupFailure) {

@@ -92,6 +92,7 @@ package struct DatabaseLimits: Sendable {
         guard isRaised else { return }
         group.messageBytes = GroupLimits.largestMessageBytes
         group.programBytes = max(4 * stepBytes, 3 * Self.storedBytes)
+        group.programAdvice = Self.stepAdvice
     }
 
     /// Returns a size with room for framing, or for what a worker adds to a job.
