@@ -79,9 +79,6 @@ public final class ClusterView: Sendable {
         isReachable(at: Int(member))
     }
 
-    /// Returns whether a member is not ready because of its disk or a broken link (<doc:SickMembers>).
-    package func isSick(_ node: NodeID) -> Bool { sick.hasSlowDisk(node) || sick.memberCutOff(from: node) != nil }
-
     /// Returns why an atomic operation cannot begin, or `nil` if it can.
     func refusal(of operation: AtomicOperation) -> KeyFailure? {
         guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
