@@ -30,6 +30,7 @@ says n3 "the disk of this node hangs" 60
 is_ready 3 && fail "a node whose disk hangs is ready"
 "$toystore" status --check >"$folder/status" 2>&1 && fail "the check passes" "$folder/status"
 grep -qE "n3 is passed over|disk of n3 hangs" "$folder/status" || fail "the status lacks the disk" "$folder/status"
+"$toystore" wait --at-most 1s >"$folder/wait" 2>&1 && fail "the wait ends although n3 is not ready" "$folder/wait"
 for index in 1 2 3; do write_at "$index" 1 || fail "writes fail at n$index" "$folder/figures"; done
 
 truncate -s 0 "$folder/delay3"

@@ -98,12 +98,6 @@ struct NodeProblems {
             return HealthProblem(
                 .storage, "the disk of \(name) hangs: check it and the system log, or replace the member")
         }
-        if cluster.view.sick.hasSlowDisk(cluster.own) {
-            return HealthProblem(
-                .storage,
-                "\(name) is passed over, because its disk hangs or is far slower than the others: "
-                    + "check it and the system log, or replace the member")
-        }
         if let failure {
             return HealthProblem(.storage, "\(name) cannot accept writes: \(failure); \(failure.advice)")
         }
@@ -129,6 +123,12 @@ struct NodeProblems {
                 .stuck,
                 "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "
                     + "restore a backup, or start the damaged node with --accept-loss on")
+        }
+        if cluster.view.sick.hasSlowDisk(cluster.own) {
+            return HealthProblem(
+                .unready,
+                "\(name) is passed over, because its disk hangs or is far slower than the others: "
+                    + "check it and the system log, or replace the member")
         }
         guard !cluster.isNew, !condition.hasData(acceptsWrites: acceptsWrites),
             case .notReady(let reason) = condition.readiness(acceptsWrites: acceptsWrites, failure: nil)
