@@ -37,9 +37,13 @@ struct GetRun {
         self.required = required
         self.copies = copies
         self.reach = reach
-        map = world.map
+        var map = world.map
+        if world.isSloppy, required.owners + required.primaries == 0 {
+            map.fallbacks = map.fallbacks | (map.owners - map.holders)
+        }
+        self.map = map
         coordination = GetCoordination(
-            map: map, requirement: required, isSloppy: world.isSloppy, reach: reach, writesBack: false)
+            map: world.map, requirement: required, isSloppy: world.isSloppy, reach: reach, writesBack: false)
     }
 
     private var outstanding: PositionSet { asked - answered - failed }
@@ -73,7 +77,7 @@ struct GetRun {
         let standIns = world.isSloppy ? PositionSet(Array(available.prefix(silent))) : []
         let counted = (reachable & map.holders).count + (world.isSloppy ? available.count : 0)
         let owners = (reachable & map.owners).count
-        if min(counted, map.holders.count) < required.holders || owners < max(required.owners, required.primaries) {
+        if min(counted, map.holders.count) < leastAnswers || owners < max(required.owners, required.primaries) {
             guard case .unavailable(let required, let available)? = step.reply else {
                 Issue.record("\(self): must fail at once, but returned \(step)")
                 return
@@ -170,15 +174,24 @@ struct GetRun {
         return holders.count + standIns.count { copies[$0] != nil || !isHolderExpected }
     }
 
+    /// R, without what a handover adds to it.
+    private var leastAnswers: Int {
+        world.isSloppy ? max(required.holders - max(map.holders.count - world.owners, 0), 1) : required.holders
+    }
+
+    private var neededAnswers: Int {
+        merged != nil && outstanding.isEmpty && reserve.isEmpty ? leastAnswers : required.holders
+    }
+
     private var ownersAnswered: Int { (answered & map.owners).count }
 
     private var isAnswerable: Bool {
-        counted >= required.holders && ownersAnswered >= required.owners && ownersAnswered >= required.primaries
+        counted >= neededAnswers && ownersAnswered >= required.owners && ownersAnswered >= required.primaries
     }
 
     private var shortfall: (Int, Int) {
-        counted < required.holders
-            ? (required.holders, counted) : (max(required.owners, required.primaries), ownersAnswered)
+        counted < neededAnswers
+            ? (neededAnswers, counted) : (max(required.owners, required.primaries), ownersAnswered)
     }
 
     private var stale: PositionSet {

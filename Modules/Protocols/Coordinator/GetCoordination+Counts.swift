@@ -29,7 +29,8 @@ extension GetCoordination {
 
     /// The first count of answers that is not reached, with the current number; `nil` if all are reached.
     var answerShortfall: (required: Int, available: Int)? {
-        shortfall(counted: counted, among: answered)
+        shortfall(
+            counted: counted, sparing: (outstanding | reserve).isEmpty && hasValue ? dispensable : 0, among: answered)
     }
 
     /// The first count that is not reached by the replicas that are known to have the result; `nil` if all are reached.
@@ -38,9 +39,11 @@ extension GetCoordination {
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.
-    func shortfall(counted: Int, among replicas: PositionSet) -> (required: Int, available: Int)? {
-        if counted < requirement.holders {
-            return (requirement.holders, counted)
+    func shortfall(counted: Int, sparing spared: Int = 0, among replicas: PositionSet) -> (
+        required: Int, available: Int
+    )? {
+        if counted < requirement.holders - spared {
+            return (requirement.holders - spared, counted)
         }
         let (required, owners) = (max(requirement.owners, requirement.primaries), (replicas & map.owners).count)
         if owners < required {
@@ -52,14 +55,18 @@ extension GetCoordination {
     /// The number of answers that count. Without a value these are only the holders'.
     private var counted: Int {
         if PlantedBug.fallbackSaysAbsent.isPlanted { return countedWithFallbacks }
-        // A copy may have nothing but a promise.
-        guard merged?.context.isEmpty == false else { return (answered & map.holders).count }
-        return countedWithFallbacks + ((outstanding | reserve).isEmpty ? dispensable : 0)
+        return hasValue ? countedWithFallbacks : (answered & map.holders).count
     }
+
+    /// A copy may have nothing but a promise.
+    private var hasValue: Bool { merged?.context.isEmpty == false }
 
     /// The answers that a handover adds to R, and that a sloppy read can do without. The former holders would otherwise
     /// be its fallbacks, so a handover would make it less available.
-    var dispensable: Int { isSloppy && !map.owners.isEmpty ? max(map.holders.count - map.owners.count, 0) : 0 }
+    var dispensable: Int {
+        guard isSloppy, !map.owners.isEmpty else { return 0 }
+        return max(min(map.holders.count - map.owners.count, requirement.holders - 1), 0)
+    }
 
     /// The number of answers that count if there is a value. A fallback's value counts like a holder's, and a fallback
     /// without a copy counts once no holder can still answer.

@@ -124,8 +124,8 @@ public struct GetCoordination: Sendable {
         let wanted = asksOwners ? map.replicas : map.holders
         let available = wanted & map.reachable
         let fallbackCount = isSloppy ? (map.fallbacks & map.reachable).count : 0
-        let counted = min((available & map.holders).count + fallbackCount + dispensable, map.holders.count)
-        if let (required, available) = shortfall(counted: counted, among: available) {
+        let counted = min((available & map.holders).count + fallbackCount, map.holders.count)
+        if let (required, available) = shortfall(counted: counted, sparing: dispensable, among: available) {
             hasReplied = true
             return GetStep(reply: .unavailable(required: required, available: available), isFinished: true)
         }
