@@ -217,4 +217,15 @@ import Testing
         var evaluation = evaluation(of: ["a"])
         #expect(evaluation.apply(AtomicOperation(.expire(.never))) == .failed(.preconditionFailed))
     }
+
+    @Test(arguments: [SiblingLimits(), .ofGroups])
+    func `only the head of a group hides a loss mark beside its value`(limits: SiblingLimits) {
+        var object = Object()
+        for bytes in [AtomicOperation.lossMark, ByteBuffer(string: "a")] {
+            object.write(.value(bytes, contentType: ""), timestamp: .zero, seeing: .seen(CausalContext()), as: actor(9))
+        }
+        var run = Evaluation(of: object, as: actor(1), timestamp: .zero, wall: Self.wall, limits: limits)
+        _ = run.apply(AtomicOperation(set("b"), if: .equals(ByteBuffer(string: "a")), siblings: .all))
+        #expect(run.hasWritten == limits.isOfGroups)
+    }
 }

@@ -13,6 +13,15 @@ public struct SiblingLimits: Hashable, Sendable {
     public var objectBytes: Int
     /// The maximum number of entries in an object's context.
     public var contextEntries: Int
+    /// Whether the key is the head or a page of a group.
+    package private(set) var isOfGroups: Bool = false
+
+    /// The limits of heads and pages, whatever those of clients are.
+    package static var ofGroups: SiblingLimits {
+        var limits = SiblingLimits(valueBytes: ClosedKeys.valueByteLimit)
+        limits.isOfGroups = true
+        return limits
+    }
 
     /// Creates limits. The defaults are 100 siblings, values of 1 MiB, objects of 8 MiB, and 4,096 context entries.
     public init(

@@ -106,7 +106,7 @@ struct Evaluation {
 
     private var allValues: [Sibling] {
         let values = object.liveSiblings(at: wall)
-        guard values.count > 1 else { return values }
+        guard limits.isOfGroups, values.count > 1 else { return values }
         let unmarked = values.filter { $0.value?.bytes != AtomicOperation.lossMark }
         return unmarked.isEmpty ? [values[0]] : unmarked
     }

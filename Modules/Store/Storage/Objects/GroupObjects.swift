@@ -3,11 +3,6 @@ import StateMachines
 
 // How the limits of a store apply to the heads and pages of groups (`ClosedKeys`).
 
-extension SiblingLimits {
-    /// The limits of heads and pages, which are the same at every node.
-    static let ofGroups: SiblingLimits = SiblingLimits(valueBytes: ClosedKeys.valueByteLimit)
-}
-
 extension Sibling.Content {
     /// The part of the reserve that it may use, if its key is closed.
     var reservePart: ReservePart? {
