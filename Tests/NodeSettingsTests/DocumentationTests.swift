@@ -41,7 +41,8 @@ import Testing
         // The commands of `toystore` have these.
         let operatorOptions = [
             "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",
-            "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table", "--channel",
+            "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table", "--channel", "--lost",
+            "--table", "--rebuild-indexes",
         ]
         // SwiftPM, redis-cli and groupadd have these.
         let foreignOptions = ["--traits", "--tls", "--system", "--force"]

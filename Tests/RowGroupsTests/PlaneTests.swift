@@ -84,7 +84,7 @@ import Testing
         nodes.holding = []
         nodes.send("set a x")
         #expect(nodes.outcomes[0].text == "x")
-        #expect(!nodes.log.contains { $0 == "0 answers declined" || $0.hasPrefix("1 runs") }, "\(nodes.log)")
+        #expect(!nodes.log.contains { $0.hasSuffix(" renew") || $0.hasPrefix("1 runs") }, "\(nodes.log)")
     }
 
     @Test func `waiters run between the steps of a program, which ends before one that fails or waits`() {

@@ -18,7 +18,6 @@ extension DaemonConfiguration {
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
         if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
         if let origin = given.all("tls-cert").first?.origin { certificateOrigin = origin }
-        if let origin = given.all("redis-sentinel-port").first?.origin { sentinelOrigin = origin }
         // The command line reads this variable too, so it may be set in the shell that starts a node.
         if server.certificateFile == nil, given.all("tls-ca").allSatisfy(\.origin.isVariable) {
             server.certificateAuthorityFile = nil
@@ -83,7 +82,7 @@ extension DaemonConfiguration {
     package func checkSentinel() throws(ConfigurationFailure) {
         guard (server.sentinelPort ?? 0) != 0, (server.atomicRedisPort ?? 0) == 0 else { return }
         throw ConfigurationFailure(
-            origin: sentinelOrigin,
+            origin: .flag("redis-sentinel-port"),
             problem: .conflict("a Sentinel sends clients to the atomic Redis port: set redis-atomic-port too"))
     }
 

@@ -47,8 +47,6 @@ public struct DaemonConfiguration: Sendable {
     public var advertisedRedisEndpoint: Endpoint?
     /// The name by which clients ask the Sentinel port for the master.
     package var sentinelName: String = "mymaster"
-    /// Where the Sentinel port was given.
-    var sentinelOrigin: SettingOrigin = .flag("redis-sentinel-port")
     /// Whether every write of a Redis client is atomic, and every read strict.
     package var isRedisStrict = false
     package var redisMulti = RedisMulti.batches
