@@ -28,7 +28,8 @@ struct ChangeOptions: ParsableArguments {
             (try await client.plan(request), try await client.statusJSON())
         }
         var (json, answer) = (planned, try Plan.decode(MembershipAnswer.self, from: planned))
-        let members = try Plan.decode(ClusterStatus.self, from: status).members
+        let before = try Plan.decode(ClusterStatus.self, from: status)
+        let members = before.members
         let removesRunningMember = members.contains {
             $0.reachable && $0.answered && answer.plan?.changes.contains(.remove($0.id)) == true
         }
@@ -43,6 +44,7 @@ struct ChangeOptions: ParsableArguments {
             try show(answer, json: json, members, on: console)
             answer = try await applyIfApproved(answer, members, on: console)
         }
+        adviseRepair(after: answer, in: before, on: console)
         try adviseRotation(after: answer, on: console)
         if wait, answer.outcome == .applied {
             try await cluster.waitForTransfers(on: console, planned: answer.plan)
@@ -52,7 +54,8 @@ struct ChangeOptions: ParsableArguments {
 
     /// Applies exactly the plan with this token. If the membership has changed since, prints the new plan instead.
     func apply(_ token: String, on console: Console) async throws(CommandFailure) {
-        let members = try await cluster.status(on: console).members
+        let before = try await cluster.status(on: console)
+        let members = before.members
         let (json, answer) = try await commit(token, on: console)
         if answer.outcome == .outdated, let plan = answer.plan {
             try show(answer, json: json, members, on: console)
@@ -60,8 +63,26 @@ struct ChangeOptions: ParsableArguments {
         }
         try check(answer, is: .applied)
         try show(answer, json: json, members, on: console)
+        adviseRepair(after: answer, in: before, on: console)
         try adviseRotation(after: answer, on: console)
         if wait { try await cluster.waitForTransfers(on: console, planned: answer.plan) }
+    }
+
+    /// Says what tables need if a majority of a partition's holders may be gone. Members that are down count too,
+    /// because they may be removed one by one. Whether there are tables cannot be asked without a majority.
+    private func adviseRepair(after answer: MembershipAnswer, in status: ClusterStatus, on console: Console) {
+        let removed: [String] = (answer.plan?.changes ?? []).compactMap { change -> String? in
+            switch change {
+            case .remove(let member), .replace(let member, _): member
+            case .leave, .stay, .weight, .zone, .admit: nil
+            }
+        }
+        let gone = status.members.filter { removed.contains($0.id) || (!$0.reachable && $0.partitionsOwned > 0) }
+        guard answer.outcome == .applied, !removed.isEmpty, gone.count > status.replicas / 2 else { return }
+        let names: String = gone.map(\.name).joined(separator: ", ")
+        console.remark(
+            "without the data of \(names), recent writes may be lost: after toystore wait, run toystore repair --lost, "
+                + "and then, if you have tables, \(LossReport.remedy)\n")
     }
 
     /// Says that a member which goes keeps the secret, if the cluster has one.

@@ -15,19 +15,26 @@ struct LossReport: Encodable {
         }
     }
 
+    /// The command that makes tables agree with shards that have gone back without a gap.
+    static let remedy: String = "toystore repair --accept-loss --rebuild-indexes"
+
     private static let blindSpot: String =
         "Recent writes can be lost without a trace. If two owners' disks are gone, or a node has had --accept-loss on, "
-        + "tables need toystore repair --accept-loss, and then toystore repair --rebuild-indexes.\n"
+        + "tables need \(remedy)."
+    private static let rebuildWarning: String =
+        "All indexes are being built again. Wherever recent writes were lost, transactions may be torn."
 
     let gaps: [TableRecovery.Gap]
     let warnings: [String]
     let damagedAtomicDatabases: [Int]
     let earlierStates: [EarlierState]
+    let rebuilding: Bool
 
     /// Reads all of their pages. If it `accepts` the loss, each goes back to an earlier state that a member keeps.
     /// Without one, the tables give up what is lost. A database does not, because its values span pages.
-    init(accepts: Bool, through links: MemberLinks, on console: Console) async throws {
+    init(accepts: Bool, rebuildsIndexes: Bool, through links: MemberLinks, on console: Console) async throws {
         let recovery = try TableRecovery(links, on: console)
+        var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []
         var states: [EarlierState] = []
         do {
@@ -37,15 +44,19 @@ struct LossReport: Encodable {
                 if let state { states.append(state) }
                 if state?.installed != true { damaged.append(number) }
             }
-            gaps = try await recovery.run(accepts ? .acceptAll : .survey)
+            found = try await recovery.run(accepts ? .acceptAll : .survey)
+            if rebuildsIndexes { try await recovery.rebuildIndexes() }
         } catch {
             // A repetition no longer finds what has gone back.
             for state in states { console.remark(state.line) }
+            if !found.isEmpty { console.remark(found.text) }
             throw error
         }
+        gaps = found
         damagedAtomicDatabases = damaged
         earlierStates = states
-        warnings = gaps.warnings
+        rebuilding = rebuildsIndexes
+        warnings = found.warnings + (rebuildsIndexes ? [Self.rebuildWarning] : [])
     }
 
     private static func earlierState(of number: Int, installs: Bool, through links: MemberLinks) async throws
@@ -66,7 +77,8 @@ struct LossReport: Encodable {
     var text: String {
         let databases: [String] = damagedAtomicDatabases.map { "atomic database \($0) has lost data\n" }
         let lines = gaps.text + (databases + earlierStates.map(\.line)).joined()
-        return (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + Self.blindSpot
+        let advice: String = rebuilding ? Self.rebuildWarning : Self.blindSpot
+        return (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + advice + "\n"
     }
 
     /// The ways out of what is still damaged, if anything is.

@@ -10,7 +10,8 @@ struct Repair: Verb {
         abstract: "Show how many keys differ between their owners.",
         usage: """
             toystore repair [--now | --pause | --resume] [--check] [<options>]
-            toystore repair (--lost | --accept-loss | --rebuild-indexes) [<options>]
+            toystore repair --lost [<options>]
+            toystore repair [--accept-loss] [--rebuild-indexes] [<options>]
             """,
         discussion:
             "The members compare and repair their copies all the time, so you need not schedule this. REPAIRED counts a key once for each of the member's comparisons that has repaired it, at either side."
@@ -42,10 +43,10 @@ struct Repair: Verb {
     }
 
     private func handleLoss(on console: Console) async throws(CommandFailure) {
-        guard [now, pause, resume, check, lost, acceptLoss, rebuildIndexes].count(where: { $0 }) == 1 else {
-            throw CommandFailure(.usage, "give --lost, --accept-loss or --rebuild-indexes by itself.")
+        guard [now, pause, resume, check, lost, acceptLoss || rebuildIndexes].count(where: { $0 }) == 1 else {
+            throw CommandFailure(.usage, "of these options, only --accept-loss and --rebuild-indexes go together.")
         }
-        guard !rebuildIndexes else {
+        guard lost || acceptLoss else {
             try await cluster.withMembers(on: console, to: "rebuild the indexes") {
                 try await TableRecovery($0, on: console).rebuildIndexes()
             }
@@ -53,7 +54,7 @@ struct Repair: Verb {
             return try console.write(cluster.json ? ["rebuilding": true].json : text)
         }
         let report: LossReport = try await cluster.withMembers(on: console, to: "look for lost data") {
-            try await LossReport(accepts: acceptLoss, through: $0, on: console)
+            try await LossReport(accepts: acceptLoss, rebuildsIndexes: rebuildIndexes, through: $0, on: console)
         }
         try console.write(cluster.json ? report.json : report.text)
         if let problem = report.problem { throw CommandFailure(.no, problem) }

@@ -228,6 +228,21 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [["bo"], ["bo", "cleo"]])
+    func `a removal says what tables need if a majority may be gone`(down: [String]) async throws {
+        try await StoringNode.run(answering: { request in
+            switch request {
+            case .plan: Canned.answer("planned", Canned.plan("first"))
+            case .commit: Canned.answer("applied", Canned.plan("first"))
+            default: Canned.status(down: down)
+            }
+        }) { node in
+            let shown = await node.toystore("remove", "bo")
+            #expect(shown.status == .success)
+            #expect(shown.complaint.contains("--rebuild-indexes") == (down.count == 2))
+        }
+    }
+
     @Test func `wait waits for members that are down, and names them`() async throws {
         let down = Canned.status(down: ["bo", "cleo"])
         let advice = "bo, cleo cannot be reached: start or remove them\n"
