@@ -11,12 +11,16 @@ struct KeptStates {
 
     let links: MemberLinks
 
-    /// Returns the member to whose state a damaged group would go back, if that can be found out.
-    func keeper(of group: GroupKind) async -> String? {
-        guard case .offer(let member)? = try? await run(Salvage(of: group.name, onlyLooks: true, seed: 0)) else {
-            return nil
-        }
-        return name(of: member)
+    /// Says how far a state goes back, after the words that name it.
+    static func distance(_ commitsBehind: UInt64?) -> String {
+        commitsBehind.map { " (at least \(Wording.count($0, "commit")) behind)" } ?? " (of unknown age)"
+    }
+
+    /// Returns the state to which a damaged group would go back, if that can be found out.
+    func offer(for group: GroupKind) async -> (keptBy: String, commitsBehind: UInt64?)? {
+        let end = try? await run(Salvage(of: group.name, onlyLooks: true, seed: 0))
+        guard case .offer(let member, let count)? = end else { return nil }
+        return (name(of: member), count > 0 ? count : nil)
     }
 
     /// If a group is damaged and a member keeps a state of it, passes a draft with that state, and returns the member.

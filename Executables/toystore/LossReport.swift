@@ -8,10 +8,13 @@ struct LossReport: Encodable {
         let atomicDatabase: Int
         let keptBy: String
         let installed: Bool
+        var commitsBehind: UInt64?
 
         var line: String {
-            "atomic database \(atomicDatabase) \(installed ? "has gone" : "can go") back to \(keptBy)'s earlier state"
-                + (installed ? ", without the later writes and deletes\n" : ", with toystore repair --accept-loss\n")
+            let offer = "\(KeptStates.distance(commitsBehind)), with toystore repair --accept-loss\n"
+            let verb = installed ? "has gone" : "can go"
+            return "atomic database \(atomicDatabase) \(verb) back to \(keptBy)'s earlier state"
+                + (installed ? ", without the later writes and deletes\n" : offer)
         }
     }
 
@@ -30,9 +33,11 @@ struct LossReport: Encodable {
     let earlierStates: [EarlierState]
     let rebuilding: Bool
 
-    /// Reads all of their pages. If it `accepts` the loss, each goes back to an earlier state that a member keeps.
+    /// Reads all of their pages. With `acceptAll`, each goes back to an earlier state that a member keeps.
     /// Without one, the tables give up what is lost. A database does not, because its values span pages.
-    init(accepts: Bool, rebuildsIndexes: Bool, through links: MemberLinks, on console: Console) async throws {
+    init(_ mode: TableRecovery.Mode, rebuildsIndexes: Bool, through links: MemberLinks, on console: Console)
+        async throws
+    {
         let recovery = try TableRecovery(links, on: console)
         var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []
@@ -40,11 +45,11 @@ struct LossReport: Encodable {
         do {
             for number in AtomicDatabase.numbers {
                 guard try await links.database(number).isDamaged() else { continue }
-                let state = try await Self.earlierState(of: number, installs: accepts, through: links)
+                let state = try await Self.earlierState(of: number, installs: mode == .acceptAll, through: links)
                 if let state { states.append(state) }
                 if state?.installed != true { damaged.append(number) }
             }
-            found = try await recovery.run(accepts ? .acceptAll : .survey)
+            found = try await recovery.run(mode)
             if rebuildsIndexes { try await recovery.rebuildIndexes() }
         } catch {
             // A repetition no longer finds what has gone back.
@@ -63,15 +68,15 @@ struct LossReport: Encodable {
         -> EarlierState?
     {
         let kept = KeptStates(links: links)
-        let member: String?
-        if installs {
-            member = try await kept.goBack(.database(number)) { draft in
-                try await links.database(number).send(CopyRequest(.goBack, in: number, copy: draft))
-            }
-        } else {
-            member = await kept.keeper(of: .database(number))
+        guard installs else {
+            guard let offer = await kept.offer(for: .database(number)) else { return nil }
+            return EarlierState(
+                atomicDatabase: number, keptBy: offer.keptBy, installed: false, commitsBehind: offer.commitsBehind)
         }
-        return member.map { EarlierState(atomicDatabase: number, keptBy: $0, installed: installs) }
+        let member = try await kept.goBack(.database(number)) { draft in
+            try await links.database(number).send(CopyRequest(.goBack, in: number, copy: draft))
+        }
+        return member.map { EarlierState(atomicDatabase: number, keptBy: $0, installed: true) }
     }
 
     var text: String {
@@ -91,6 +96,9 @@ struct LossReport: Encodable {
             ways.append(
                 "Replace the tables with toystore restore DIR --table NAME --replace, or keep what is left with "
                     + "toystore repair --accept-loss.")
+        }
+        if gaps.contains(where: { !$0.givenUp && $0.keptBy != nil }) {
+            ways.append("That goes back to the earlier states. To give up only the lost pages, add --gaps-only.")
         }
         return ways.isEmpty ? nil : "data is lost.\n" + ways.joined(separator: "\n")
     }

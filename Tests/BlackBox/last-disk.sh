@@ -62,7 +62,7 @@ eventually "$toystore" remove n1 n2
 settle
 
 # Nothing goes back by itself.
-eventually matches 'atomic database 0 can go back to n3' "$toystore" repair --lost
+eventually matches 'atomic database 0 can go back to n3.*commits? behind' "$toystore" repair --lost
 succeeds "$toystore" repair --accept-loss
 grep -q 'atomic database 0 has gone back to n3' out || fail "the report does not say that the database has gone back" out
 for index in 3 4; do prints '^:40$' redis "$index" "EXISTS $(seq -s ' ' -f %g-old 40)"; done

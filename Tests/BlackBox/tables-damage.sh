@@ -80,7 +80,8 @@ echo "the catalogue, and a page"
 create MARKED
 damage 'tables have lost data'
 prints 'no owner has.*--accept-loss' call DeleteTable second
-prints 'the catalogue has given up' "$toystore" repair --accept-loss
+refused 2 'needs --accept-loss' "$toystore" repair --gaps-only
+prints 'the catalogue has given up' "$toystore" repair --accept-loss --gaps-only
 prints 'there are no tables' "$toystore" tables
 succeeds "$toystore" restore partial --table second
 prints OTHER get second other

@@ -7,11 +7,12 @@ import Testing
     private let members: [NodeID] = (0..<3).map { NodeID(high: 0, low: $0) }
 
     /// Runs a salvage among members that keep some trees, through the encodings. Returns its end and the group's rows.
-    private func salvage(_ trees: [StoredTree?], isDamaged: Bool = true, silent: NodeID? = nil) throws
-        -> (end: Salvage.Step, rows: GroupRows)
-    {
-        let rows = GroupRows(GroupTrees(), version: 0, reader: try StoredTree().reader, limits: GroupLimits())
-        var salvage = Salvage(of: bytes("g"), seed: 0)
+    private func salvage(
+        _ trees: [StoredTree?], isDamaged: Bool = true, silent: NodeID? = nil, lookingAt current: GroupTrees? = nil
+    ) throws -> (end: Salvage.Step, rows: GroupRows) {
+        let reader = try StoredTree().reader
+        let rows = GroupRows(current ?? GroupTrees(), version: 0, reader: reader, limits: GroupLimits())
+        var salvage = Salvage(of: bytes("g"), onlyLooks: current != nil, seed: 0)
         var step = salvage.firstStep
         while case .ask(let sent, let member) = step {
             let request = try SalvageRequest(decoding: sent.encoded)
@@ -64,5 +65,17 @@ import Testing
     @Test func `a request has these bytes`() {
         let request = SalvageRequest(.write, of: bytes("g"), number: 2, bytes: bytes("r"))
         #expect(request.encoded == ByteBuffer(bytes: [254, 5, 1, 103, 0, 0, 0, 0, 0, 0, 0, 2, 1, 114]))
+    }
+
+    @Test func `an offer says how far it goes back, without reading a page`() throws {
+        let kept = try StoredTree(rows: 50)
+        let current = try StoredTree(rows: 50)
+        for round in 1...3 {
+            try current.run { for number in 0..<200 { try $0.set(key(number), to: bytes("round \(round)")) } }
+        }
+        let known = try salvage([kept, nil, nil], lookingAt: current.head.trees)
+        #expect(known.end == .offer(keptBy: members[0], commitsBehind: 3))
+        let unknown = try salvage([kept, nil, nil], lookingAt: GroupTrees())
+        #expect(unknown.end == .offer(keptBy: members[0], commitsBehind: 0))
     }
 }

@@ -5,10 +5,12 @@ import TableEngine
 
 /// Searches all pages of the tables for lost ones, and gives those up if it may.
 struct TableRecovery {
-    enum Mode {
+    enum Mode: Equatable {
         case survey
         /// Gives up what no other table needs.
         case accept(of: [String])
+        /// Gives up all lost pages, even where a member keeps an earlier state.
+        case acceptGaps
         case acceptAll
     }
 
@@ -22,6 +24,8 @@ struct TableRecovery {
         var givenUp: Bool = false
         /// The member to whose earlier state it can go back, or has gone back if the loss is given up.
         var keptBy: String?
+        /// The least number of commits that going back would undo.
+        var commitsBehind: UInt64?
     }
 
     private static let operation: String = "RecoverTables"
@@ -85,7 +89,10 @@ struct TableRecovery {
             gap.givenUp = gap.pages > 0 && !isRefused
             cursor = reply["Cursor"]
             guard cursor == nil else { continue }
-            if isRefused { gap.keptBy = await kept.keeper(of: group) }
+            if isRefused, let offer = await kept.offer(for: group) {
+                gap.keptBy = offer.keptBy
+                gap.commitsBehind = offer.commitsBehind
+            }
             return reply.number("ShardCount")
         }
     }
@@ -104,7 +111,7 @@ struct TableRecovery {
         switch mode {
         case .survey: return nil
         case .accept(let names): return ("AcceptLossOf", JSONSlice(elements: names.map { JSONSlice(string: $0) }))
-        case .acceptAll: return ("AcceptLoss", JSONSlice("true"))
+        case .acceptGaps, .acceptAll: return ("AcceptLoss", JSONSlice("true"))
         }
     }
 }
@@ -127,12 +134,13 @@ extension [TableRecovery.Gap] {
     var text: String {
         let lines: [String] = map { gap in
             let pages = Wording.count(gap.pages, "page")
+            let distance = KeptStates.distance(gap.commitsBehind)
             let loss: String =
                 switch (gap.givenUp, gap.keptBy) {
                 case (true, nil): "has given up \(pages)"
                 case (false, nil): "has lost \(pages)"
                 case (true, let member?): "has gone back to \(member)'s earlier state"
-                case (false, let member?): "can go back to \(member)'s earlier state, and has lost \(pages)"
+                case (false, let member?): "can go back to \(member)'s earlier state\(distance), and has lost \(pages)"
                 }
             guard let shard = gap.shard else { return "the catalogue \(loss) with definitions of tables" }
             let names = gap.tables.isEmpty ? "no table" : gap.tables.joined(separator: ", ")

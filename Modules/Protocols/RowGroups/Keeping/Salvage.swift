@@ -9,8 +9,8 @@ package struct Salvage {
         /// Send a request to a member, or with `nil` to any.
         case ask(SalvageRequest, of: NodeID?)
         case install(draft: UInt64, keptBy: NodeID)
-        /// The end of a salvage that only looks.
-        case offer(keptBy: NodeID)
+        /// The end of a salvage that only looks. The state lacks at least this many commits.
+        case offer(keptBy: NodeID, commitsBehind: UInt64)
         /// The group is intact, or no member keeps a state that can be read.
         case leave
         case fail(GroupFailure)
@@ -22,6 +22,7 @@ package struct Salvage {
         case locating
         case describing(NodeID, rest: ArraySlice<NodeID>)
         case scrubbing
+        case dating(Source)
         case reading(Source)
         /// The draft is begun or written. Without a next key, it is complete then.
         case writing(Source, next: ByteBuffer?)
@@ -68,9 +69,13 @@ package struct Salvage {
             // Whatever makes the group whole would end the state that the silent replica may keep.
             if let silence { return .fail(silence) }
             guard let source = sources.popLast() else { return .leave }
-            guard !onlyLooks else { return .offer(keptBy: source.member) }
+            guard !onlyLooks else { return enter(.dating(source), .date) }
             draft &+= 1
             return enter(.writing(source, next: ByteBuffer()), .beginDraft, number: draft)
+        case (.dating(let source), _):
+            var output: ByteBuffer? = try? answer.get()
+            let version: UInt64 = output?.readInteger(as: UInt64.self) ?? 0
+            return .offer(keptBy: source.member, commitsBehind: version - min(source.state.version, version))
         case (.writing(let source, let next), .success):
             guard let next else { return .install(draft: draft, keptBy: source.member) }
             return enter(.reading(source), .read, number: source.state.checksum, bytes: next, of: source.member)

@@ -19,6 +19,8 @@ package struct SalvageRequest: Equatable, Sendable {
         case beginDraft
         /// Adds rows to the draft with this number.
         case write
+        /// Returns the version that has written the newest page below the head. The group has reached at least that.
+        case date
     }
 
     private static let tag: UInt8 = 254
@@ -41,6 +43,7 @@ package struct SalvageRequest: Equatable, Sendable {
         switch action {
         case .locate, .describe, .read: nil
         case .scrub: GroupRequest(program: ScrubProgram.request(from: bytes).program, isRead: true, timeout: timeout)
+        case .date: GroupRequest(program: encoded, isRead: true, timeout: timeout)
         case .beginDraft, .write: GroupRequest(program: encoded, timeout: timeout)
         }
     }
@@ -62,7 +65,7 @@ package struct SalvageRequest: Equatable, Sendable {
             }
             output.writePrefixed(portion.next)
             output.writeImmutableBuffer(portion.rows)
-        case .scrub, .beginDraft, .write:
+        case .scrub, .beginDraft, .write, .date:
             preconditionFailure("the group has to run \(action)")
         }
         return .success(output)
@@ -71,6 +74,10 @@ package struct SalvageRequest: Equatable, Sendable {
     /// Runs a program, or returns `nil` if it is of another kind.
     package static func run(_ program: ByteBuffer, on rows: GroupRows) throws(GroupFailure) -> ProgramEnd? {
         guard matches(program), var request = try? SalvageRequest(decoding: program) else { return nil }
+        guard request.action != .date else {
+            let versions: [UInt64] = rows.trees.root.children.compactMap { $0.reference?.name.version }
+            return ProgramEnd(ByteBuffer(integer: versions.max() ?? 0))
+        }
         if request.action == .beginDraft { try rows.beginDraft(as: request.number) }
         try rows.select(request.number)
         while request.bytes.readableBytes > 0 {
