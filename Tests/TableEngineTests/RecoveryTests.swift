@@ -67,4 +67,19 @@ import Testing
         #expect(try !admits(RowKeys.all(.record), .tables([])))
         #expect(try admits(items, .tables(["t"])))
     }
+
+    @Test func `the rest of a shard comes in portions of a few pages, with each item once`() throws {
+        let filling = String(repeating: "x", count: 40_000)
+        for number in 0..<80 { shop.write([put("p=k\(number) v=\(filling)")]) }
+        var rest: KeyRange? = RowKeys.all(.item, in: try shop.table().schema.id)
+        var counts: [Int] = []
+        while let range = rest {
+            let step = ReadRest(read: .range(range, isReversed: false, limit: (.max, .max), itemsOf: nil))
+            let answer = try shop.run { try step.run(in: $0) }
+            counts.append(answer.rows.count)
+            rest = answer.last.map { range.after($0, isReversed: false) }
+        }
+        #expect(counts.count > 1)
+        #expect(counts.reduce(0, +) == 80)
+    }
 }

@@ -79,7 +79,7 @@ package struct CopyRequest: Equatable, Sendable {
         database = try rest.decodeCount(limit: DatabaseStep.databases.count - 1, "database")
         (copy, number) = try (rest.decodeInteger("copy"), rest.decodeVarint("number"))
         (cursor, bytes) = try (
-            rest.decodePrefixed(limit: 16 << 10, "cursor"), rest.decodePrefixed(limit: .max, "bytes")
+            rest.decodePrefixed(limit: 32 << 10, "cursor"), rest.decodePrefixed(limit: .max, "bytes")
         )
         try rest.decodeEnd("request")
     }

@@ -3,13 +3,18 @@ import StateMachines
 
 /// Reads the names or the ``KeyPart``s for one answer. It writes nothing, even if a key has expired.
 ///
-///     cursor   rows of the key that have been read n · key of its record
+///     cursor   rows of the key that have been read n · for `readRest`, its first unchecked row s · key of its record
 final class KeyExport {
+    /// The items that a lost value counts as, because a program can meet only so many lost pages.
+    private static let costOfLoss: Int = CopyRequest.itemTarget / 16
+
     private let database: RowDatabase
     private let request: CopyRequest
     private var (itemCount, byteCount): (Int, Int) = (0, 0)
     /// The number of the current key's rows that have been read.
     private var position: Int = 0
+    /// The row at which the check of the current key goes on; empty unless one is under way.
+    private var unchecked: ByteBuffer = ByteBuffer()
 
     init(of database: RowDatabase, for request: CopyRequest) {
         (self.database, self.request) = (database, request)
@@ -20,15 +25,23 @@ final class KeyExport {
     func answer() throws -> CopyAnswer {
         var (answer, start): (CopyAnswer, ByteBuffer) = (CopyAnswer(), request.cursor)
         if start.readableBytes > 0 { position = try start.decodeCount(limit: 1 << 60, "cursor") }
-        try database.access[.records].scan(Section.everything.from(start)) { row in
+        let isRest: Bool = request.action == .readRest
+        if isRest, start.readableBytes > 0 { unchecked = try start.decodePrefixed(limit: .max, "cursor") }
+        let records: Section = database.access[.records]
+        let range: KeyRange = try isRest ? records.portion(from: start) : Section.everything.from(start)
+        var next: ByteBuffer? = range.end
+        try records.scan(range) { row in
             guard hasRoom, try read(row, into: &answer.bytes) else {
-                answer.next.writeVarint(UInt64(position))
-                answer.next.writeImmutableBuffer(row.key)
+                next = row.key
                 return false
             }
             (position, itemCount, byteCount) = (0, itemCount + 1, byteCount + row.key.readableBytes)
             return true
         }
+        guard let next else { return answer }
+        answer.next.writeVarint(UInt64(position))
+        if isRest { answer.next.writePrefixed(unchecked) }
+        answer.next.writeImmutableBuffer(next)
         return answer
     }
 
@@ -55,8 +68,10 @@ final class KeyExport {
         let contents: Section = database.access[.contents][record.number]
         if request.action == .readRest, position == 0, try !canRead(contents, of: record) {
             part.encode(into: &bytes)
+            itemCount += Self.costOfLoss
             return true
         }
+        guard unchecked.readableBytes == 0 else { return false }
         switch record.kind {
         case .string, .unknown:
             guard let string = record.number == 0 ? record.state : try contents.value(for: ByteBuffer()) else {
@@ -80,21 +95,38 @@ final class KeyExport {
         return isWhole
     }
 
+    /// Checks the next rows of a value for loss, and moves `unchecked` past them.
     private func canRead(_ contents: Section, of record: KeyRecord) throws -> Bool {
         guard record.number != 0 else { return true }
         let held: Int = database.access.heldBytes
         defer { database.access.heldBytes = held }
-        return try database.access.rows.skippingLoss { () throws -> Void in
-            if record.kind == .string {
+        let check = try database.access.rows.skippingLoss { () throws -> ByteBuffer? in
+            guard record.kind != .string else {
                 _ = try contents.value(for: ByteBuffer())
-            } else {
-                try contents.scan { _ in true }
+                return nil
             }
-        }.isWhole
+            let range: KeyRange = try contents.portion(from: unchecked)
+            var next: ByteBuffer? = range.end
+            var room: Int = CopyRequest.byteTarget
+            try contents.scan(range) { row in
+                room -= row.value.readableBytes
+                if room <= 0 { next = range.after(row.key, isReversed: false).start }
+                return room > 0
+            }
+            return next
+        }
+        unchecked = (check.isWhole ? check.value : nil) ?? ByteBuffer()
+        return check.isWhole
     }
 }
 
 extension Section {
+    /// Returns a range from a key on that one program can read, however many pages are lost. The last one has no end.
+    fileprivate func portion(from start: ByteBuffer) throws -> KeyRange {
+        let search = try access.rows.searchGaps(in: KeyRange(prefix: prefix).from(prefix.followed(by: start)))
+        return KeyRange(start: start, end: search.next?.dropping(prefix.readableBytes))
+    }
+
     /// Passes the rows from a rank on, as long as the function returns true.
     func scan(fromRank rank: Int, while goesOn: (Row) throws -> Bool) throws {
         try scan(rank == 0 ? Self.everything : Self.everything.from(key(atRank: rank)), while: goesOn)

@@ -10,7 +10,18 @@ struct ReadRest: Step {
     let read: Read
 
     func run(in context: StepContext) throws(GroupFailure) -> Read.Answer {
-        try context.rows.skippingLoss { () throws(GroupFailure) in try read.run(in: context) }.value
+        var portion: Read = read
+        var last: ByteBuffer?
+        // A program can meet only so many lost pages.
+        if case .range(let range, false, let limit, let schema) = read,
+            let bound = try context.rows.searchGaps(in: range).next
+        {
+            let covered = KeyRange(start: range.start, end: range.after(bound, isReversed: false).start)
+            portion = .range(covered, isReversed: false, limit: limit, itemsOf: schema)
+            last = bound
+        }
+        let found = try context.rows.skippingLoss { () throws(GroupFailure) in try portion.run(in: context) }.value
+        return Read.Answer(rows: found.rows, last: found.last ?? last)
     }
 
     /// Passes the rows, with the intents whose records show a commit. It writes nothing, because that may not work.
