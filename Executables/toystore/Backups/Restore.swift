@@ -94,20 +94,11 @@ struct Restore: Verb {
             guard !blocked.isEmpty, let gaps = try await giveUpLoss(for: blocked, through: links, on: console) else {
                 return first
             }
-            let second: [PartReport] = try await restore.restore(blocked)
-            // A shard that has gone back has also lost what was restored just now.
-            let hasGoneBack: Bool = gaps.contains { $0.givenUp && $0.keptBy != nil }
-            let again = try await PartRestore(
+            let replacement = try await PartRestore(
                 of: backup, through: links, by: OverwriteRule(replaces: true), at: rate, on: console)
-            var others: [PartReport] = []
-            for report in first where !report.hasMetLoss {
-                if hasGoneBack, report.part.isTable, case .restored = report.outcome {
-                    others += try await again.restore([report.part])
-                } else {
-                    others.append(report)
-                }
+            return try await Self.complete(first, after: gaps) { part, isUndone in
+                try await (isUndone ? replacement : restore).restore([part])
             }
-            return others + second
         }
         let restored: String = reports.filter { $0.shortfall == nil }.map { $0.sentence + "\n" }.joined()
         if !restored.isEmpty {
@@ -119,6 +110,26 @@ struct Restore: Verb {
             if case .leftAlone = $0.outcome { CommandFailure(.usage, $0.sentence + ".") } else { $0.shortfall }
         }
         if let failure = CommandFailure(joining: failures) { throw failure }
+    }
+
+    /// Restores the tables that lost data has blocked. If a shard has gone back, it has also lost what was restored
+    /// just now, so those tables are restored again.
+    static func complete(
+        _ first: [PartReport], after gaps: [TableRecovery.Gap],
+        restore: (BackupPart, _ isUndone: Bool) async throws -> [PartReport]
+    ) async throws -> [PartReport] {
+        let hasGoneBack: Bool = gaps.contains { $0.givenUp && $0.keptBy != nil }
+        var reports: [PartReport] = []
+        for report in first {
+            if report.hasMetLoss {
+                reports += try await restore(report.part, false)
+            } else if hasGoneBack, report.part.isTable, case .restored = report.outcome {
+                reports += try await restore(report.part, true)
+            } else {
+                reports.append(report)
+            }
+        }
+        return reports
     }
 
     /// Gives up the lost data that keeps some tables from being restored. Returns `nil` if the options forbid that.
