@@ -50,4 +50,9 @@ import Testing
         #expect(database.perform(.watch((0..<600).map { ByteBuffer(string: "k\($0)") })) != refusal)
         #expect(database.rows.count == before + 2 * 512)
     }
+
+    @Test(arguments: ["LPUSH jobs d, RPOP jobs", "SREM pool a, SADD pool c", "LMOVE jobs jobs LEFT RIGHT"])
+    func `a step that replaces an element takes no job`(lines: String) {
+        #expect(transact("\(lines), SET key \(large)") == refusal)
+    }
 }

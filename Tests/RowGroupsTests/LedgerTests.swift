@@ -47,8 +47,10 @@ import Testing
     @Test func `neither earlier removals nor ever new kinds give unlimited room`() {
         admit(-1_000_000, .data, from: nil)
         #expect(admit(800, producer, times: 10) == 4)
-        let counts = (0..<300).map { admit(3200, .bookkeeping(kind: "\($0)", bytesPerJob: 0)) }
-        #expect(counts.reduce(0, +) == 128)
+        let large = (0..<3).map { admit(3200, .bookkeeping(kind: "\($0)", bytesPerJob: 0)) }
+        let small = (3..<300).map { admit(100, .bookkeeping(kind: "\($0)", bytesPerJob: 0), times: 2) }
+        #expect(large == [1, 0, 0])
+        #expect(small.reduce(0, +) == 125)
     }
 
     @Test func `the part for removals is only lent to workers`() {
@@ -58,5 +60,21 @@ import Testing
         admit(-50, .data, from: .removal)
         #expect(admit(50, .work(jobs: 1), times: 9, from: .removal) == 1)
         #expect(admit(5000, .removal, from: .removal) == 1)
+    }
+
+    @Test func `a producer gets a new allowance once there has been room, and not after a pause`() {
+        let nodes = Nodes()
+        let value = String(repeating: "x", count: 20_000)
+        nodes.send("set a")
+        nodes.isFull = true
+        #expect(nodes.send("set b \(value), echo 1, book").text == "x")
+        nodes.wait(seconds: 300)
+        #expect(nodes.isAtRest)
+        #expect(nodes.send("set c \(value), echo 1, book").text == "not applied: full")
+        nodes.isFull = false
+        nodes.wait(seconds: 3)
+        nodes.send("fill 20")
+        nodes.isFull = true
+        #expect(nodes.send("set c \(value), echo 1, book").text == "x")
     }
 }

@@ -162,6 +162,10 @@ final class Nodes {
                 var end = ProgramEnd(output)
                 end.purpose = words[0] == "work" ? .work(jobs: 1) : .removal
                 return end
+            case "book":
+                var end = ProgramEnd(output)
+                end.purpose = .bookkeeping(kind: "any", bytesPerJob: 0)
+                return end
             case "cut": try rows.remove(.all)
             case "clear": try rows.clear()
             case "pin": try rows.pin(as: UInt64(number))

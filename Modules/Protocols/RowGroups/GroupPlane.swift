@@ -27,6 +27,8 @@ package struct GroupPlane: StateMachine {
     /// The group of each name, and of each call to the store. Neither is iterated.
     private var slots: [ByteBuffer: SlotID] = [:]
     private var calls: [UInt64: SlotID] = [:]
+    /// The ledgers with accounts outlast their groups, or a pause would give a producer a new allowance.
+    private var idleLedgers: [ByteBuffer: ReserveLedger] = [:]
 
     /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
     package init(own: NodeID, limits: GroupLimits = GroupLimits(), seed: UInt64) {
@@ -133,6 +135,9 @@ package struct GroupPlane: StateMachine {
             nextTick: context.now.advanced(by: context.limits.tick))
         group.adopt(candidates: candidates(name), own: own)
         slots[group.name] = groups.insert(group)
+        if let slot = slots[name], let ledger = idleLedgers.removeValue(forKey: name) {
+            groups.change(slot) { $0.runner.ledger = ledger }
+        }
         return slots[name]
     }
 
@@ -154,7 +159,9 @@ package struct GroupPlane: StateMachine {
 
     private mutating func forget(_ slot: SlotID) {
         deadlines.remove(slot.index)
-        if let group = groups.remove(slot) { slots[group.name] = nil }
+        guard let group = groups.remove(slot) else { return }
+        slots[group.name] = nil
+        if group.runner.ledger.hasAccounts { idleLedgers[group.name] = group.runner.ledger }
     }
 
     /// Gives the effects to the driver, except for the messages between this node's own sender and runner.

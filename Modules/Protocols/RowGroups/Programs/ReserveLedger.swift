@@ -32,6 +32,17 @@ struct ReserveLedger: Sendable {
     private var spentBytes: [String: Int] = [:]
     /// What the rows have taken of the part for removals, and not given back.
     private var overdraft: Int = 0
+    /// What all kinds together have added beyond what has been freed, and beyond some bytes for each job.
+    private var unearnedBytes: Int = 0
+
+    var hasAccounts: Bool { !spentBytes.isEmpty }
+
+    /// Forgets what was spent, because the owners have their whole reserve again.
+    mutating func settle() {
+        spentBytes = [:]
+        overdraft = 0
+        unearnedBytes = 0
+    }
 
     /// Counts a program by which the rows grow or shrink, and returns whether it may take effect.
     ///
@@ -44,8 +55,10 @@ struct ReserveLedger: Sendable {
         let freed = max(-growth, 0)
         freedBytes += freed
         overdraft = max(overdraft - freed, 0)
+        unearnedBytes = max(unearnedBytes - freed, 0)
         if case .work(let jobs) = purpose, jobs > 0 {
             jobCount += jobs
+            unearnedBytes = max(unearnedBytes - jobs * allowance / 8, 0)
             recentJobBytes += freed / jobs - recentJobBytes / 8
             heldJobBytes = max(recentJobBytes, heldJobBytes - heldJobBytes / 2048)
         }
@@ -60,7 +73,9 @@ struct ReserveLedger: Sendable {
             return false
         case (.bookkeeping(let kind, let bytesPerJob), .work):
             let earned = allowance + freedBytes + jobCount * bytesPerJob
-            return charge(growth, to: kind, earned: earned, balanceLimit: 4 * allowance + 2 * heldJobBytes)
+            // Producers of many kinds leave each kind only enough for a lock or a heartbeat.
+            let limit = unearnedBytes < 8 * allowance ? 4 * allowance : allowance / 8
+            return charge(growth, to: kind, earned: earned, balanceLimit: limit + 2 * heldJobBytes)
         case (.work, .work):
             return !PlantedBug.fullStoreRefusesWorkers.isPlanted
         case (.work, .removal):
@@ -75,6 +90,7 @@ struct ReserveLedger: Sendable {
         let account = spentBytes[kind] != nil || spentBytes.count < Self.kindLimit ? kind : ""
         let balance = min(earned - spentBytes[account, default: 0], balanceLimit)
         let isCovered = growth <= balance
+        if isCovered { unearnedBytes += growth }
         // A refusal costs half. So a producer that keeps trying stays in debt, and a worker gets out of it.
         spentBytes[account] = earned - max(balance - (isCovered ? growth : growth / 2), -balanceLimit)
         return isCovered || PlantedBug.producersUseReserve.isPlanted

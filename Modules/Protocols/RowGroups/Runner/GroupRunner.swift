@@ -11,6 +11,7 @@ struct GroupRunner {
         didSet { if isPreferred, !oldValue { leases = Leases() } }
     }
     var sweeper: Sweeper = Sweeper()
+    var ledger: ReserveLedger = ReserveLedger()
 
     private var known: KnownHead?
     /// The last job that had arrived when the head was read.
@@ -29,7 +30,6 @@ struct GroupRunner {
     private var lostNodes: Set<NodeID> = []
     private var hasTicked: Bool = false
     private var owners: OwnersRoom = OwnersRoom()
-    private var ledger: ReserveLedger = ReserveLedger()
 
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
     var nextDeadline: Instant? { commit == nil ? room.alarm : nil }
@@ -184,6 +184,7 @@ struct GroupRunner {
         queue.removeFirst(proposal.jobCount)
         room = proposal.room
         ledger = proposal.ledger
+        if !proposal.pages.isEmpty, proposal.reserve == nil { ledger.settle() }
         if !proposal.pages.isEmpty { owners.notePages(in: proposal.reserve) }
         if let probe = proposal.probe { sweeper.discard([probe]) }
         for (job, kind) in proposal.answers { answer(job, kind, &context) }

@@ -8,8 +8,10 @@ struct StepConduct {
     /// Numbers of arguments tell a lock from another `SET`. Higher ones only count elements.
     private static let argumentLimit: Int = 6
 
-    /// The elements that have left a list, a set or a sorted set, and the entries that consumers have got or finished.
+    /// The entries of streams that consumers have got or finished.
     var jobs: Int = 0
+    /// By how many elements each list, set or sorted set has grown. One that has shrunk has given out jobs.
+    var lengthChanges: [ByteBuffer: Int] = [:]
     var hasChangedValue: Bool = false
     private var hasExpiringKey: Bool = false
     /// The name of a lasting queue that has become longer.
@@ -30,6 +32,7 @@ struct StepConduct {
 
     /// Returns what the step is for. A client that holds a job may put it into a queue, since it would be lost.
     func purpose(holdingJob: Bool) -> ProgramPurpose {
+        let jobs = lengthChanges.values.reduce(self.jobs) { $0 + max(-$1, 0) }
         if jobs > 0 || !hasChangedValue { return .work(jobs: jobs) }
         if queue != nil && !holdingJob || commands.isEmpty { return .data }
         let kind = commands.sorted().joined(separator: " ")

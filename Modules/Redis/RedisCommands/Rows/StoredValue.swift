@@ -216,7 +216,9 @@ final class StoredValue: KeyValue {
     private func noteJobs(in view: any RowCollection, of kind: ValueKind, after event: String) throws {
         let added = view.count - exchange(&announcedCount, with: view.count)
         // Producers trim lists and streams, and nobody gets these elements.
-        if added < 0, kind != .hash, kind != .stream, event != "ltrim" { database.access.conduct.jobs -= added }
+        if kind != .hash, kind != .stream, event != "ltrim" {
+            database.access.conduct.lengthChanges[name, default: 0] += added
+        }
         guard added > 0, database.access.rows.isStoreFull else { return }
         // Workers report their progress to streams too, but not to those that are worked off.
         let isQueue = try (view as? RowStream).map(ConsumerGroup.exists(of:)) ?? (kind == .list)
