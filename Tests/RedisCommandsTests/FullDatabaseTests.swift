@@ -55,4 +55,9 @@ import Testing
     func `a step that replaces an element takes no job`(lines: String) {
         #expect(transact("\(lines), SET key \(large)") == refusal)
     }
+
+    @Test func `a job that Celery has got from another runner is written back`() {
+        #expect(transact("ZADD index 1 tag, HSET articles tag \(large)") == refusal)
+        #expect(transact("ZADD app:unacked_index 1 tag, HSET app:unacked tag \(large)") != refusal)
+    }
 }

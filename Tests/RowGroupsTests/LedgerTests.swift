@@ -77,4 +77,21 @@ import Testing
         nodes.isFull = true
         #expect(nodes.send("set c \(value), echo 1, book").text == "x")
     }
+
+    @Test func `the part for removals takes back the jobs that were taken, and one of an earlier runner`() {
+        #expect(admit(50_000, .writeBack, times: 2, from: .removal) == 1)
+        admit(-50_000, .work(jobs: 1), times: 101, from: .removal)
+        #expect((100..<120).contains(admit(50_100, .writeBack, times: 200, from: .removal)))
+    }
+
+    @Test func `a retry gets the room of its job, and a producer that keeps trying does not`() {
+        admit(-100, .work(jobs: 1))
+        admit(120, .writeBack)
+        admit(-120, .work(jobs: 1))
+        #expect(admit(110, .enqueue, times: 9) == 1)
+        for _ in 0..<50 {
+            admit(-100, .work(jobs: 1))
+            #expect(admit(100, .enqueue, times: 3) == 0)
+        }
+    }
 }

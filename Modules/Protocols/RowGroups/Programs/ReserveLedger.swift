@@ -5,6 +5,10 @@ import StateMachines
 package enum ProgramPurpose: Equatable, Sendable {
     /// It stores new data, and is refused.
     case data
+    /// It adds a job, which may be the retry or the successor of another. It gets only what workers have freed.
+    case enqueue
+    /// It stores a job that an earlier program has taken. A refusal loses the job.
+    case writeBack
     /// It may come from a worker or from a producer. All programs of one kind together may add an allowance, what
     /// others have freed, and some bytes for each job.
     case bookkeeping(kind: String, bytesPerJob: Int)
@@ -34,6 +38,10 @@ struct ReserveLedger: Sendable {
     private var overdraft: Int = 0
     /// What all kinds together have added beyond what has been freed, and beyond some bytes for each job.
     private var unearnedBytes: Int = 0
+    /// What has been freed and not written back.
+    private var takenBytes: Int = 0
+    /// By how much the rows have shrunk, up to the size of a few jobs.
+    private var enqueueBytes: Int = 0
 
     var hasAccounts: Bool { !spentBytes.isEmpty }
 
@@ -42,6 +50,8 @@ struct ReserveLedger: Sendable {
         spentBytes = [:]
         overdraft = 0
         unearnedBytes = 0
+        takenBytes = 0
+        enqueueBytes = 0
     }
 
     /// Counts a program by which the rows grow or shrink, and returns whether it may take effect.
@@ -62,6 +72,8 @@ struct ReserveLedger: Sendable {
             recentJobBytes += freed / jobs - recentJobBytes / 8
             heldJobBytes = max(recentJobBytes, heldJobBytes - heldJobBytes / 2048)
         }
+        takenBytes += purpose == .writeBack ? -growth : freed
+        enqueueBytes = min(enqueueBytes - growth, heldJobBytes)
         return true
     }
 
@@ -69,14 +81,22 @@ struct ReserveLedger: Sendable {
         -> Bool
     {
         switch (purpose, part) {
-        case (.data, _), (.bookkeeping, .removal):
+        case (.data, _), (.enqueue, .removal), (.bookkeeping, .removal):
             return false
+        case (.enqueue, .work):
+            // A retry is a little larger than its job. A producer that keeps trying stays in debt.
+            if growth <= 2 * enqueueBytes { return true }
+            enqueueBytes = min(enqueueBytes, max(enqueueBytes - growth / 2, -allowance))
+            return false
+        case (.writeBack, .removal):
+            // Its own size does not count, since another runner may have given out the job.
+            return takenBytes + 4 * allowance + 2 * heldJobBytes > 0
         case (.bookkeeping(let kind, let bytesPerJob), .work):
             let earned = allowance + freedBytes + jobCount * bytesPerJob
             // Producers of many kinds leave each kind only enough for a lock or a heartbeat.
             let limit = unearnedBytes < 8 * allowance ? 4 * allowance : allowance / 8
             return charge(growth, to: kind, earned: earned, balanceLimit: limit + 2 * heldJobBytes)
-        case (.work, .work):
+        case (.work, .work), (.writeBack, .work):
             return !PlantedBug.fullStoreRefusesWorkers.isPlanted
         case (.work, .removal):
             // Workers that leave nothing behind go on, with a few jobs at a time.

@@ -14,6 +14,7 @@ struct StepConduct {
     var lengthChanges: [ByteBuffer: Int] = [:]
     var hasChangedValue: Bool = false
     private var hasExpiringKey: Bool = false
+    private var hasWrittenBack: Bool = false
     /// The name of a lasting queue that has become longer.
     private var queue: ByteBuffer?
     /// They are noted only while the store is full.
@@ -25,6 +26,11 @@ struct StepConduct {
 
     mutating func noteLongerQueue(named name: ByteBuffer) { queue = queue ?? name }
 
+    /// Celery pops a job, and then stores it over another connection. Only the hash's name tells that from new data.
+    mutating func noteLongerHash(named name: ByteBuffer) {
+        if name.readableBytesView.reversed().starts(with: "unacked".utf8.reversed()) { hasWrittenBack = true }
+    }
+
     mutating func noteExpiry(of name: ByteBuffer) {
         hasExpiringKey = true
         if queue == name { queue = nil }
@@ -34,7 +40,9 @@ struct StepConduct {
     func purpose(holdingJob: Bool) -> ProgramPurpose {
         let jobs = lengthChanges.values.reduce(self.jobs) { $0 + max(-$1, 0) }
         if jobs > 0 || !hasChangedValue { return .work(jobs: jobs) }
-        if queue != nil && !holdingJob || commands.isEmpty { return .data }
+        if queue != nil, !holdingJob { return .enqueue }
+        if hasWrittenBack { return .writeBack }
+        if commands.isEmpty { return .data }
         let kind = commands.sorted().joined(separator: " ")
         return hasExpiringKey
             ? .bookkeeping(kind: kind + " expiring", bytesPerJob: Self.bytesPerJob.expiring)

@@ -219,6 +219,7 @@ final class StoredValue: KeyValue {
         if kind != .hash, kind != .stream, event != "ltrim" {
             database.access.conduct.lengthChanges[name, default: 0] += added
         }
+        if added > 0, kind == .hash { database.access.conduct.noteLongerHash(named: name) }
         guard added > 0, database.access.rows.isStoreFull else { return }
         // Workers report their progress to streams too, but not to those that are worked off.
         let isQueue = try (view as? RowStream).map(ConsumerGroup.exists(of:)) ?? (kind == .list)
