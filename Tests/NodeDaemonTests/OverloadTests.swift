@@ -242,4 +242,13 @@ extension ServedNode {
             await connection.close()
         }
     }
+
+    @Test func `a large frame of a client for a group is not read without room`() async throws {
+        try await run(timeout: .milliseconds(200)) { node, blockade in
+            var payload = try await node.rpc(.group) { $0.writeRepeatingByte(0xFF, count: 1 << 20) }.payload
+            let failure = try KeyFailure(decoding: &payload)
+            #expect(failure == .busy(retryAfterMilliseconds: 1000))
+            blockade.release()
+        }
+    }
 }

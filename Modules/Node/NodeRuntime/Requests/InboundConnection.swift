@@ -292,7 +292,7 @@ final class InboundConnection: RPCConnectionDelegate {
     ) {
         let caller: Caller = .connection(id, requestID: requestID)
         switch passage {
-        case .refused(let failure): return refuse(requestID, failure)
+        case .refused(let failure): return refuse(requestID, of: .request, failure)
         // If the client uses an ID again too early, the shard cannot tell the two responses apart.
         case .open(let pass): shard.passes.updateValue(pass, forKey: caller)?.finish(with: .absent)
         case nil: break
@@ -303,30 +303,33 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Asks for room before a large request is read, and skips one that is refused.
     private func announce(_ header: FrameHeader, length: Int) {
-        guard header.kind == .request, header.flags.isEmpty, length >= WaitingLine.largeBodyBytes, let line else {
-            return
-        }
+        let isForKeys = header.kind == .request
+        guard isForKeys || header.kind == .group && !isPeer else { return }
+        guard header.flags.isEmpty, length >= WaitingLine.largeBodyBytes, let line else { return }
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
             [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage in
             bound.value.awaitsRoomForBody = false
             if case .refused(let failure) = passage {
                 bound.value.connection.skipIncompleteFrame()
-                bound.value.refuse(header.requestID, failure)
+                bound.value.refuse(header.requestID, of: header.kind, failure)
             }
             bound.value.readOn()
         }
-        if let passage = line.announce(bodyOf: length, in: client, later: decide) { return decide(passage) }
+        if let passage = line.announce(bodyOf: length, isForKeys: isForKeys, in: client, later: decide) {
+            return decide(passage)
+        }
         awaitsRoomForBody = true
         connection.holdInput()
     }
 
     /// Responds to a request that the node has no room for, as its shard would.
-    private func refuse(_ requestID: UInt64, _ failure: KeyFailure) {
-        guard connection.isOpen,
-            reply(
-                kind: .request, requestID: requestID, { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) })
-        else { return }
-        shard.flushLater(self)
+    private func refuse(_ requestID: UInt64, of kind: FrameKind, _ failure: KeyFailure) {
+        guard connection.isOpen else { return }
+        let needsFlush =
+            kind == .request
+            ? reply(kind: kind, requestID: requestID) { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) }
+            : fail(kind: kind, requestID: requestID, failure)
+        if needsFlush { shard.flushLater(self) }
     }
 
     /// Tells the groups, for as long as the connection lasts, if the peer's pings wait behind a large message.
