@@ -52,6 +52,12 @@ private struct Blockade {
         return traffic.read(\.waitingCount)
     }
 
+    func leased() -> Blockade {
+        var copy = self
+        copy.held = held.map { (line: $0.line, pass: $0.pass.leased()) }
+        return copy
+    }
+
     func release() {
         for (line, pass) in held {
             pass.finish(with: .absent)
@@ -249,6 +255,17 @@ extension ServedNode {
             let failure = try KeyFailure(decoding: &payload)
             #expect(failure == .busy(retryAfterMilliseconds: 1000))
             blockade.release()
+        }
+    }
+
+    @Test func `leased passes give their room to a request that waits, and only once`() async throws {
+        try await run(timeout: .seconds(60)) { node, blockade in
+            let leased = blockade.leased()
+            #expect(try await node.redis("EXISTS k").hasPrefix(":0\r\n"))
+            leased.release()
+            let traffic = try #require(node.embedded.server.gate.traffic)
+            let inService = traffic.read(\.inService)
+            #expect(inService >= 0)
         }
     }
 }

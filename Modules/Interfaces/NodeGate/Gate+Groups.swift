@@ -30,7 +30,9 @@ extension Gate {
             switch passage {
             case .refused(let failure):
                 completion(.notApplied(GroupFailure(.busy, failure.description)))
-            case .open(let pass):
+            case .open(let granted):
+                // It can wait for minutes behind a long program, in a queue that has its own limits.
+                let pass = granted.leased()
                 _ = groups.perform(request, on: group) { outcome in
                     if case .done(let output) = outcome {
                         pass.finish(reading: output.readableBytes)

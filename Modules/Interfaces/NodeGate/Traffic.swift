@@ -27,7 +27,18 @@ package final class Traffic: Sendable {
         var waiters: [UInt64: Waiter] = [:]
         var isTicking: Bool = false
         var waitedNanoseconds: Int64 = 0
+        /// The tickets in service that lose their room at some time, if others wait.
+        var leases: [UInt64: (ticket: Ticket, end: Instant)] = [:]
+
+        mutating func endLeases(at now: Instant) {
+            for (number, lease) in leases where lease.end <= now {
+                leases[number] = nil
+                queue.leave(lease.ticket, valueBytes: 0, at: now)
+            }
+        }
     }
+
+    private static let leaseTime: Duration = .milliseconds(250)
 
     /// The timeout of requests that do not specify one, in nanoseconds.
     let timeout: Int64
@@ -102,9 +113,17 @@ package final class Traffic: Sendable {
         }
     }
 
-    func leave(_ ticket: Ticket, valueBytes: Int) {
+    func lease(_ ticket: Ticket) {
+        let end = now.advanced(by: Self.leaseTime)
+        state.withLock { $0.leases[ticket.number] = (ticket, end) }
+    }
+
+    func leave(_ ticket: Ticket, isLeased: Bool, valueBytes: Int) {
         let now: Instant = now
-        state.withLock { $0.queue.leave(ticket, valueBytes: valueBytes, at: now) }
+        state.withLock { state in
+            if isLeased, state.leases.removeValue(forKey: ticket.number) == nil { return }
+            state.queue.leave(ticket, valueBytes: valueBytes, at: now)
+        }
     }
 
     private func keepTicking(_ state: inout State) {
@@ -114,6 +133,7 @@ package final class Traffic: Sendable {
             let now: Instant = self.now
             self.change { state in
                 state.isTicking = false
+                state.endLeases(at: now)
                 state.queue.tick(at: now, into: &state.effects)
                 self.keepTicking(&state)
             }

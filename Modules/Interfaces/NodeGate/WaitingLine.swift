@@ -18,12 +18,19 @@ package final class WaitingLine: Sendable {
     package struct Pass: Sendable {
         fileprivate let ticket: Ticket
         fileprivate let traffic: Traffic
+        fileprivate var isLeased: Bool = false
+
+        /// Returns a pass to finish in place of this one. After a short time, it gives its room to those who wait.
+        package func leased() -> Pass {
+            traffic.lease(ticket)
+            return Pass(ticket: ticket, traffic: traffic, isLeased: true)
+        }
 
         package func finish(with response: KeyResponse) {
             finish(reading: response.readByteCount)
         }
 
-        package func finish(reading byteCount: Int) { traffic.leave(ticket, valueBytes: byteCount) }
+        package func finish(reading byteCount: Int) { traffic.leave(ticket, isLeased: isLeased, valueBytes: byteCount) }
     }
 
     /// The size from which a connection asks before it reads the bytes of a write.
