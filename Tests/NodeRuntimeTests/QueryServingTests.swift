@@ -46,8 +46,11 @@ extension NodeServer {
     }
 
     /// Publishes messages of a size in one turn of the event loop, so that no member can answer in between.
-    fileprivate func publish(_ count: Int, ofSize size: Int) async -> [Result<Int, KeyFailure>] {
-        let message = ChannelMessage(channel: ByteBuffer(string: "c"), payload: ByteBuffer(repeating: 1, count: size))
+    fileprivate func publish(_ count: Int, ofSize size: Int, for audience: ChannelMessage.Audience = .shared) async
+        -> [Result<Int, KeyFailure>]
+    {
+        let message = ChannelMessage(
+            channel: ByteBuffer(string: "c"), payload: ByteBuffer(repeating: 1, count: size), for: audience)
         let (results, report) = AsyncStream.makeStream(of: Result<Int, KeyFailure>.self)
         server.control.eventLoop.execute { [gate] in
             for _ in 0..<count {
@@ -134,6 +137,20 @@ struct QueryServingTests {
         }
         #expect(most > 0 && most < ChannelRelay.queueLimit + 2 << 20)
         for _ in eventLoops { pause.signal() }
+        await cluster.stop()
+    }
+
+    @Test func `messages of the atomic port wait while much is on its way, up to a limit`() async throws {
+        let cluster = try await LocalCluster(2)
+        let node = cluster.nodes[0]
+        cluster.nodes[1].gate.addReceiver { _ in 1 }
+        while await node.publish(1, ofSize: 1, for: .atomic) != [.success(1)] { try Task.checkCancellation() }
+        // Eight are sent at once, and 64 wait. The second round shows that they have given their room back.
+        for (count, refused) in [(74, 2), (10, 0)] {
+            let results = await node.publish(count, ofSize: 1 << 20, for: .atomic)
+            let sent = results.compactMap { try? $0.get() }
+            #expect(sent.count == count - refused, "\(results)")
+        }
         await cluster.stop()
     }
 }
