@@ -85,9 +85,9 @@ extension VirtualCluster {
         let blocker = cluster.hosts[try cluster.owners(of: "gone")[2]]
         blocker.isDiskStuck = true
         cluster.run(.seconds(45))
-        #expect(try kinds(at: 0, in: cluster) == [])
+        #expect(try kinds(at: 0, in: cluster) == ["unready"])
         cluster.run(.seconds(60))
-        let problems = try cluster.problems(at: 0)
+        let problems = try cluster.problems(at: 0).filter { $0.kind != "unready" }
         let reason = "reap nothing because of host-\(blocker.index)"
         #expect(!problems.isEmpty && problems.allSatisfy { $0.message.contains(reason) })
         blocker.isDiskStuck = false

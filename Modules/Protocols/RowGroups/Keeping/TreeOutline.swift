@@ -15,9 +15,9 @@ struct TreeOutline {
         guard var bytes = group.bytes(of: page.name), let stored = try? Page(decoding: &bytes, skipsRows: true),
             stored.height == page.height
         else { return nil }
-        let children: [Child] = stored.children.compactMap { child in
-            child.reference.map { (start: child.start.detached, page: $0) }
-        }
+        // A closure that reads both properties crashes the optimizer of Swift 6.3.
+        let children: [Child] = Array(
+            zip(stored.children.map(\.start.detached), stored.children.compactMap(\.reference)))
         if known.count == Self.limit { known.removeAll(keepingCapacity: true) }
         known[page.name] = children
         return children
