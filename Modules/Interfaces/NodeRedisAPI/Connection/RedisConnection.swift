@@ -48,6 +48,8 @@ final class RedisConnection: ChannelDuplexHandler {
     let databaseLine: DatabaseLine?
     private let turns: ConnectionTurns
     let output: ReplyOutput = ReplyOutput()
+    /// Whether the client may repeat the last command that was skipped, so that later ones must not overtake it.
+    private var mayRepeatSkipped: Bool = false
     /// Whether the parser has returned all complete commands.
     private(set) var needsInput = true
     /// The error that follows the last reply.
@@ -241,6 +243,7 @@ final class RedisConnection: ChannelDuplexHandler {
     private func skipCommand(with error: Reply) {
         (largeCommand, needsInput) = (.none, false)
         parser.skipCommand()
+        mayRepeatSkipped = error.invitesRetry
         session.transaction.noteError()
         refuse(with: error, at: pipeline.inputPosition, isWrite: true)
     }
@@ -323,7 +326,7 @@ extension RedisConnection {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard phase == .open, becomeBusy() else { return }
         let bytes: ByteBuffer = unwrapInboundIn(data)
-        pipeline.noteInput(of: bytes.readableBytes, continuesRefusedCommand: parser.isSkipping)
+        pipeline.noteInput(of: bytes.readableBytes, continuesRefusedCommand: parser.isSkipping && mayRepeatSkipped)
         parser.append(bytes)
         (needsInput, burst) = (false, 0)
     }
