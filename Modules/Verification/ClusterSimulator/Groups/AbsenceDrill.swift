@@ -10,8 +10,8 @@ import Storage
 final class AbsenceDrill {
     private enum Absence: CaseIterable {
         case down, cutOff
-        /// Only its link to the runner is broken. So it misses all discards, and still gets the pages by repair.
-        case brokenLink
+        /// Only the writes to it are lost. So it misses all discards, and still gets the pages by repair.
+        case missingWrites
     }
 
     private let absence: Absence
@@ -46,7 +46,8 @@ final class AbsenceDrill {
     private func play() throws(Violation) {
         try cluster.start(nodes: 3 + Int(generator.below(3)))
         let owners = group.owners
-        let absent = absence == .brokenLink ? owners[2] : world.hosts[Int(generator.below(UInt64(world.hosts.count)))]
+        let absent =
+            absence == .missingWrites ? owners[2] : world.hosts[Int(generator.below(UInt64(world.hosts.count)))]
         let others = world.hosts.filter { $0 !== absent }
         let writer = owners[owners[0] === absent ? 1 : 0]
         try group.write(OverwrittenGroup.rowCount, at: writer)
@@ -55,7 +56,7 @@ final class AbsenceDrill {
         switch absence {
         case .down: world.end(absent, by: .powerCut)
         case .cutOff: cut(absent, from: others)
-        case .brokenLink: cut(absent, from: [writer])
+        case .missingWrites: cluster.holds.add([.store], to: absent)
         }
         try group.write(6 * OverwrittenGroup.rowCount, at: writer)
         group.pause(seconds: 30)
@@ -65,6 +66,7 @@ final class AbsenceDrill {
         if generator.chance(2, in: 3) { try forgetDiscards(at: owners.filter { $0 !== absent }) }
         world.report("host \(absent.index) returns")
         world.network.unblockAll()
+        cluster.holds.lose()
         try cluster.starting { try world.start(absent) }
         if generator.chance(1, in: 3) { try group.write(OverwrittenGroup.rowCount, at: absent) }
         try awaitCleanStores()
@@ -88,8 +90,8 @@ final class AbsenceDrill {
         for host in hosts {
             guard let node = host.node else { continue }
             let usage = node.reader.usage(of: 0...UInt64.max)
-            // The pages that come back over the remaining links leave tombstones.
-            let tombstones = absence == .brokenLink ? usage.deleted : 0
+            // The pages that come back by repair leave tombstones.
+            let tombstones = absence == .missingWrites ? usage.deleted : 0
             // A record has less than 1 KiB, and a segment 64.
             let kibibytes = limit + tombstones + 2 * 64
             guard usage.records - tombstones <= limit, node.reader.hintCount <= limit,
