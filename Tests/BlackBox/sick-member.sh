@@ -2,6 +2,7 @@
 # runs: release
 # The disk of one of three nodes hangs. It is not ready, the status names it, and keys, databases and tables can be
 # written at every node. It returns when its disk answers. If all disks are slow, all nodes stay ready.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 require_packages jq python3 || exit 1
 library=$(dirname "${BASH_SOURCE[0]}")/lib
