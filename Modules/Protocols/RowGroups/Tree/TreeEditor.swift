@@ -78,7 +78,8 @@ struct TreeEditor {
     private mutating func replace(_ gap: KeyRange, by leaf: Page, below parent: inout Page, within bounds: KeyRange)
         throws(GroupFailure)
     {
-        guard let index = parent.children.child(for: gap.start), let own = bounds.overlap(with: parent.range(ofChild: index))
+        guard let index = parent.children.child(for: gap.start),
+            let own = bounds.overlap(with: parent.range(ofChild: index))
         else { throw .rowsAreLost }
         var child = leaf
         if own == gap, try reader.pageUnlessLost(of: parent.children[index]) == nil {
