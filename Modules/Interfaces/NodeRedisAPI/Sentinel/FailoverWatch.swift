@@ -61,6 +61,7 @@ package final class FailoverWatch: Service {
         try? await cancelWhenGracefulShutdown { () async throws -> Void in
             while true {
                 await self.refresh()
+                // It polls, because a member that stalls or dies sends no event.
                 try await Task.sleep(for: Self.interval)
             }
         }

@@ -17,6 +17,7 @@ struct SyncGate: Sendable {
 
     func open() { unlink(file) }
 
+    // The library polls, because the file is all that the node shares with this process.
     private static let source: String = """
         #include <stdlib.h>
         #include <sys/syscall.h>
