@@ -280,4 +280,15 @@ import Testing
         page.setString("x", at: page.writerIndex - 2)
         #expect(try GroupCensus(head: tree.head.encoded) { _ in page }.missing == [top.name])
     }
+
+    @Test func `rows from scattered pages do not keep these pages in memory`() throws {
+        let tree = try StoredTree(rows: 2000)
+        try tree.run { rows in
+            let held = try (0..<2000).flatMap { number in
+                try [#require(try rows.value(for: key(number)))]
+                    + rows.rows(in: keys(number..<2000), limit: 1).flatMap { [$0.key, $0.value] }
+            }
+            #expect(held.reduce(0) { $0 + $1.storageCapacity } < 32 * held.count)
+        }
+    }
 }

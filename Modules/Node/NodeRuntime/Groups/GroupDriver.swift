@@ -72,7 +72,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         tables = TableDriver(on: shard.eventLoop, observers: control.observers, unread: unread)
         upkeep = UpkeepDriver(on: shard.eventLoop, control: control)
         var own: GroupLimits = GroupLimits()
-        own.cacheBytes = min(own.cacheBytes, (memoryLimit ?? .max) / 32)
+        if let memoryLimit { own.cacheBytes = memoryLimit / 32 }
         own.messageBytes = GroupLimits.largestMessageBytes
         own.requestBytes = max(own.requestBytes, limits.queueBytes * 2)
         answerQueueBytes = max(ConnectionQueries.queueLimit, limits.queueBytes / 8)

@@ -84,10 +84,11 @@ package final class GroupRows {
     package var byteCount: Int { root.byteCount }
 
     package func value(for key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
-        try attempt { () throws(GroupFailure) in try reader.value(for: key, in: root) }
+        let value = try attempt { () throws(GroupFailure) in try reader.value(for: key, in: root) }
+        return reader.outrunsCache ? value?.detached : value
     }
 
-    /// Returns the first or last rows of a range, up to the one that reaches a limit. Their bytes are slices of pages.
+    /// Returns the first or last rows of a range, up to the one that reaches a limit. They can be slices of pages.
     package func rows(in range: KeyRange, isReversed: Bool = false, limit: Int, byteLimit: Int = .max)
         throws(GroupFailure) -> [Row]
     {
@@ -100,7 +101,8 @@ package final class GroupRows {
             byteCount += key.readableBytes + value.readableBytes
             return found.count < limit && byteCount < byteLimit
         }
-        return found
+        guard reader.outrunsCache, found.count <= Self.smallRange, byteCount < limits.pageBytes else { return found }
+        return found.map { ($0.key.detached, $0.value.detached) }
     }
 
     /// Passes the key and the value of each row in a range, as long as the function returns true. It must not write.

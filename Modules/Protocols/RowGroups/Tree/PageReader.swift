@@ -22,6 +22,7 @@ final class PageReader {
     private(set) var missing: PageReference?
     /// Whether a lost page was read as an empty one; `nil` unless that is allowed.
     private var hasSkipped: Bool?
+    private var loadCount: Int = 0
     private let cache: PageCache
     private let fetched: FetchedPages
     private let load: (PageName) -> ByteBuffer?
@@ -32,6 +33,10 @@ final class PageReader {
         self.load = load
     }
 
+    /// Whether it has loaded so many pages that the cache may have dropped some. A slice would keep its page in memory,
+    /// and a program with scattered keys would have a page for each.
+    var outrunsCache: Bool { loadCount > 64 }
+
     func page(of subtree: Subtree) throws(GroupFailure) -> Page { try shared(subtree.top).page }
 
     func shared(_ top: Subtree.Top) throws(GroupFailure) -> SharedPage {
@@ -41,6 +46,7 @@ final class PageReader {
         case .stored(let reference):
             if let page = cache.page(reference) { return page }
             if let page = fetched.found[reference] ?? load(reference.name).flatMap({ Page($0, of: reference) }) {
+                loadCount += 1
                 cache.insert(page, as: reference)
                 return SharedPage(page)
             }
