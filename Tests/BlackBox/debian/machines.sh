@@ -52,11 +52,19 @@ boot() {
 install -D "$package" /run/packages/this.deb && dpkg-deb --raw-extract "$package" /run/next || exit 1
 sed -i 's/^Version: .*/&.1/' /run/next/DEBIAN/control
 must dpkg-deb -Znone --build /run/next /run/packages/next.deb
+# Release 0.5 had its settings as a conffile, and without a Sentinel port.
+cp -a /run/next /run/earlier && mkdir -p /run/earlier/etc || exit 1
+sed -i 's/^Version: .*/Version: 0.5.0/' /run/earlier/DEBIAN/control
+must git -C "$root" show eccb3f1c:tools/lib/debian/toystore-node.env
+earlier_settings=$(tee /run/earlier/etc/toystore-node.env <"$folder/out")
+echo /etc/toystore-node.env >>/run/earlier/DEBIAN/conffiles
+must dpkg-deb -Znone --build /run/earlier /run/packages/earlier.deb
 apt_get() { must on "$1" apt-get -y --no-install-recommends "${@:2}"; }
 node_pid() { on 1 systemctl show --value --property MainPID toystore-node; }
 
 for number in 1 2 3; do
     boot "$number"
+    ((number != 2)) || apt_get 2 install /mnt/earlier.deb
     apt_get "$number" install /mnt/this.deb
     must on "$number" toystore put greeting "hello $number"
 done
@@ -69,6 +77,8 @@ for port in 7402 7403; do
     prints '[3,"da39"]' near redis-cli -p "$port" eval 'return cjson.encode{bit.bor(1, 2), redis.sha1hex(""):sub(1, 4)}' 0
 done
 prints $'127.0.0.1\n7403' near redis-cli -p 7404 sentinel get-master-addr-by-name mymaster
+prints "$earlier_settings" on 2 cat /etc/toystore-node.env
+prints '' nsenter --net --target "${inits[2]}" ss -Hlnt sport 7404
 near ss -Hlntu | grep -v ' 127\.0\.0\.1:' && fail "the node listens beyond the loopback address"
 prints toystore on 1 stat -c %U "/proc/$(node_pid)"
 prints enabled on 1 systemctl is-enabled toystore-node
