@@ -3,6 +3,7 @@ import Coordinator
 import Dispatch
 import NIOCore
 import NIOPosix
+import NodeGate
 import NodeRuntime
 import RPC
 import StateMachines
@@ -78,6 +79,37 @@ struct FarewellTests {
         try await call(Self.put(""))
         release()
         try await slow
+        await stopped
+        await client.close()
+        await cluster.stop()
+    }
+
+    @Test func `a request that has begun gets its response after the node refuses further ones`() async throws {
+        let cluster = try await LocalCluster(2)
+        let node = cluster.nodes[0]
+        let release = Self.pause(cluster.nodes[1])
+        let hello = try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
+        let client = try await RPCClientConnection.connect(
+            to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
+        @Sendable func refusal(of request: Request) async throws -> KeyFailure? {
+            var payload = ByteBuffer()
+            request.encode(into: &payload)
+            let frame = try await client.call(.request, payload: payload, timeout: .seconds(50))
+            guard frame.flags.contains(.failure) else { return nil }
+            payload = frame.payload
+            return try KeyFailure(decoding: &payload)
+        }
+        async let begun = refusal(of: Self.put("key", Self.needsAll))
+        let ownCopy = RequestOptions(read: .one)
+        while await node.get("key", options: ownCopy) == nil { try await Task.sleep(for: .milliseconds(5)) }
+        async let stopped: Void = node.stop(grace: .seconds(50), refusingFor: .seconds(50))
+        let get = Request.get(GetRequest(key: ByteBuffer(string: "key"), options: ownCopy))
+        do {
+            defer { release() }
+            while try await refusal(of: get) != GateRefusal.stopping.failure {}
+        }
+        let failure = try await begun
+        #expect(failure == nil)
         await stopped
         await client.close()
         await cluster.stop()

@@ -24,7 +24,7 @@ import Toystore
                     }
                 }
                 for await _ in progress.prefix(32) {}
-                await nodes[0].stop()
+                await nodes[0].stop(grace: .seconds(20))
                 hasStopped.store(true, ordering: .relaxed)
                 try await group.waitForAll()
             }

@@ -171,17 +171,23 @@ public final class NodeServer: Sendable {
         await MetricsCollector(service: server, clients: clients, security: security).snapshot()
     }
 
-    /// Stops the node: closes its port, waits up to `grace` for the requests in flight, rejects further ones, closes
-    /// the storage, and releases the data directory. Responses get up to a second more to leave. The node remains a
-    /// member of its cluster. If the node is already stopping, this waits until it has stopped.
+    /// Stops the node: closes its port, waits up to `grace` for the requests in flight, closes the storage, and
+    /// releases the data directory. It rejects new requests in the last fifth of that time, and responses get up to a
+    /// second more to leave. The node remains a member of its cluster. If it is already stopping, this waits until it
+    /// has stopped.
     public func stop(grace: Duration = .seconds(5)) async {
+        await stop(grace: grace, refusingFor: grace / 5)
+    }
+
+    /// Stops the node, and rejects new requests for this last part of `grace`.
+    package func stop(grace: Duration, refusingFor lastPart: Duration) async {
         let isFirst = lifecycle.withLock { lifecycle in
             guard lifecycle.phase == .running else { return false }
             lifecycle.phase = .stopping
             return true
         }
         guard isFirst else { return await whenStopped() }
-        await drainRequests(grace: grace)
+        await drainRequests(grace: grace, refusingFor: lastPart)
         await partFromPeers(grace: grace)
         await releaseResources()
         let waiting = lifecycle.withLock { lifecycle in
@@ -194,17 +200,19 @@ public final class NodeServer: Sendable {
         }
     }
 
-    /// Takes no more connections, waits for the requests in flight, and then refuses further ones.
-    private func drainRequests(grace: Duration) async {
+    /// Takes no more connections, waits for the requests in flight, refuses further ones, and waits for the rest.
+    private func drainRequests(grace: Duration, refusingFor lastPart: Duration) async {
         watches.forEach { $0.cancel() }
         for shard in shards { shard.beginStop() }
         server.endQueries()
         await listener.close()
-        let deadline: Instant = Clock.now().advanced(by: grace)
+        let deadline: Instant = Clock.now().advanced(by: grace - lastPart)
         await waitForWaitingRequests(until: deadline)
         await waitForRequests(Clock.now().duration(to: deadline))
         // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.
         gate.close()
+        // A client whose requests overlap has not fallen idle, and its newest ones have only just begun.
+        await waitForRequests(lastPart)
         await server.keepFinalState()
     }
 
