@@ -309,20 +309,21 @@ struct StorageRunnerTests {
         await cluster.stop()
     }
 
-    @Test("The disk counts as hanging once a write has outlasted 20 ticks, and until it ends")
+    @Test("The disk counts as hanging once a write has lasted 20 seconds, and until it ends")
     func reportedHang() async throws {
+        let before = Clock.now()
         let fileSystem = HaltingFileSystem()
         let storage = try runner(on: fileSystem)
         fileSystem.gate.shut()
         #expect(storage.submit([write(0)], from: RecordingShard()).isEmpty)
         fileSystem.gate.waitForThread()
-        for _ in 0..<19 { storage.tick() }
-        #expect(!storage.isHanging)
-        storage.tick()
-        #expect(storage.isHanging)
+        let later = Clock.now().advanced(by: .seconds(20))
+        #expect(!storage.disk.reading(at: before.advanced(by: .seconds(19))).isHanging)
+        #expect(storage.disk.reading(at: later).isHanging)
         fileSystem.gate.open()
-        #expect(await finish(storage) == .done && !storage.isHanging)
+        #expect(await finish(storage) == .done)
         await storage.close()
+        #expect(!storage.disk.reading(at: later).isHanging)
     }
 
     @Test("Reads beyond the limit fail immediately as busy")

@@ -119,7 +119,7 @@ extension ControlPlane {
     ///   - reader: Reads this node's store.
     ///   - acceptsWrites: As in ``isServing(acceptsWrites:)``.
     ///   - failure: The failure of the disk that makes the store reject writes.
-    ///   - isDiskHanging: Whether a write has been waiting for the disk for many seconds.
+    ///   - isDiskHanging: Whether a read or a write has been waiting for the disk for many seconds.
     package func problems(
         of reader: ObjectReader, acceptsWrites: Bool, failure: StorageFailure?, isDiskHanging: Bool = false
     ) -> [HealthProblem] {

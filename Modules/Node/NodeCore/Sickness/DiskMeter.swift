@@ -10,6 +10,9 @@ package struct DiskMeter: Sendable {
         var quickest: Int64 = 0
         /// The slowest of them, or the stall, with which others compare themselves; `nil` for an idle disk.
         var slowest: Int64?
+
+        /// Whether the stall is a problem for the operator, whatever the other disks do.
+        package var isHanging: Bool { stall >= 20_000_000_000 }
     }
 
     /// The time for which commits count against this node. For others they count twice as long, so that of several slow

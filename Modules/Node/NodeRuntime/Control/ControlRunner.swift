@@ -241,7 +241,7 @@ final class ControlRunner: @unchecked Sendable {
         statistics.usage = metrics.usage
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
-            isDiskHanging: storage.isHanging)
+            isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
         statistics.problems? += groups?.upkeep.problems ?? []
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics

@@ -46,7 +46,6 @@ final class StorageRunner: Sendable {
     let traffic: Traffic?
     private let queue: Mutex<Queue>
     private let waitingReads = Atomic(0)
-    private let waitingTicks = Atomic(0)
     private let isBuildingKeyTables: Atomic<Bool> = Atomic(false)
     private let writeThread: NIOThreadPool
     private let readThreads: NIOThreadPool
@@ -209,11 +208,7 @@ final class StorageRunner: Sendable {
 
     /// Performs periodic maintenance. Call it once a second.
     func tick() {
-        waitingTicks.wrappingAdd(1, ordering: .relaxed)
-        change { _, _ in
-            self.waitingTicks.wrappingSubtract(1, ordering: .relaxed)
-            self.writer.tick()
-        }
+        change { _, _ in self.writer.tick() }
         // A table takes memory while it is sorted.
         guard writeFailure == nil, !isBuildingKeyTables.exchange(true, ordering: .relaxed) else { return }
         runOnTaskThread { isOpen in
@@ -221,10 +216,6 @@ final class StorageRunner: Sendable {
             self.isBuildingKeyTables.store(false, ordering: .relaxed)
         }
     }
-
-    /// Whether the write thread has been stuck for 20 seconds. It counts ticks, so a pause of the process is not taken
-    /// for a disk that hangs.
-    var isHanging: Bool { waitingTicks.load(ordering: .relaxed) >= 20 }
 
     /// Sets the function that is called with damaged files, including those found since the start.
     func whenDamaged(_ body: @escaping @Sendable ([SegmentDamage]) -> Void) {
