@@ -1,12 +1,8 @@
-import AccessControl
-import Backup
 import Coordinator
-import DynamoProtocol
 import Gossip
 import KeyQueries
 import NIOCore
 import NodeCore
-import NodeDynamoAPI
 import NodeGate
 import NodeSecurity
 import RPC
@@ -62,6 +58,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// The way of its requests for keys into the node.
     private let line: WaitingLine?
     private let queries: ConnectionQueries
+    private let calls: ConnectionCalls
     private var client: RequestContext { RequestContext(via: .rpc, by: login?.caller) }
 
     init(
@@ -80,6 +77,7 @@ final class InboundConnection: RPCConnectionDelegate {
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
         line = service.gate.openLine(on: connection.eventLoop)
         queries = ConnectionQueries(gate: service.gate, control: control)
+        calls = ConnectionCalls(service: service, control: control, requester: login?.caller, line: line)
     }
 
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
@@ -188,6 +186,10 @@ final class InboundConnection: RPCConnectionDelegate {
         }
     }
 
+    private func fail(_ frame: Frame, ifRefused failure: KeyFailure?) {
+        if let failure { fail(frame, failure) }
+    }
+
     func connectionReadComplete(_ connection: RPCConnection) {
         shard.finishBatchSoon()
     }
@@ -206,8 +208,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Passes a request to the part of the node that answers it.
     private func handle(_ frame: Frame) throws(DecodingFailure) {
         var payload = frame.payload
-        let (caller, control) = (ControlCaller(connection: id, requestID: frame.requestID), control)
-        guard frame.kind != .security, frame.kind != .ledger else { return try handleSecurity(frame, for: caller) }
+        let caller = ControlCaller(connection: id, requestID: frame.requestID)
         switch frame.kind {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
         case .reads where isPeer:
@@ -219,8 +220,12 @@ final class InboundConnection: RPCConnectionDelegate {
             if !exchange(&hasAskedForGroups, with: true) { watchTransfers() }
             let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
             return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
-        case .group: return try handleCopy(frame, for: caller)
-        case .table: return try handleTableCall(frame, for: caller)
+        case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller))
+        case .table: return try calls.callTables(&payload, for: caller, on: connection.eventLoop)
+        case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
+        case .ledger:
+            guard login?.isMember == true else { throw .invalid("message kind") }
+            return try calls.exchangeLedgers(&payload, for: caller)
         case .redis where isPeer: return control.answer(try RedisQuestion(decoding: &payload), for: caller)
         case .channel where isPeer: return control.deliver(try ChannelMessage(decoding: &payload), for: caller)
         default: break
@@ -248,25 +253,8 @@ final class InboundConnection: RPCConnectionDelegate {
             // Of these requests, a client may only send that for statistics.
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
             control.handle(question: frame, of: node, over: id)
-        case .status:
-            // Any request about the cluster, including those that change it.
-            let request = try ClusterRequest(decoding: &payload)
-            do {
-                try service.answer(request, ofPeer: isPeer, in: client) { json in
-                    control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
-                }
-            } catch {
-                fail(frame, error.failure)
-            }
-        case .backup:
-            let request = try BackupRequest(decoding: &payload)
-            do {
-                try service.serve(request, in: client) { response in
-                    control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
-                }
-            } catch {
-                fail(frame, error.failure)
-            }
+        case .status: fail(frame, ifRefused: try calls.askCluster(&payload, for: caller, isPeer: isPeer))
+        case .backup: fail(frame, ifRefused: try calls.serveBackup(&payload, for: caller))
         }
     }
 
@@ -344,65 +332,6 @@ final class InboundConnection: RPCConnectionDelegate {
     private func readOn() {
         if !awaitsRoomForBody, phase != .draining { connection.releaseInput() }
         shard.finishBatchSoon()
-    }
-
-    /// Serves a client's `CopyRequest` or `SalvageRequest`, which follows its timeout in milliseconds.
-    private func handleCopy(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
-        var payload: ByteBuffer = frame.payload
-        let timeout: Duration = .milliseconds(min(try payload.decodeVarint("timeout"), 600_000))
-        let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
-        let completion: @Sendable (ByteBuffer) -> Void = { [control] answer in
-            control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
-        }
-        if SalvageRequest.matches(payload) {
-            let request: SalvageRequest = try SalvageRequest(decoding: payload)
-            do { try service.serve(request, within: timeout, in: context, completion: completion) } catch {
-                fail(frame, error.failure)
-            }
-        } else {
-            let request: CopyRequest = try CopyRequest(decoding: payload)
-            do { try service.serve(request, within: timeout, in: context, completion: completion) } catch {
-                fail(frame, error.failure)
-            }
-        }
-    }
-
-    private func handleTableCall(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
-        var body: ByteBuffer = frame.payload
-        let operation: String = try body.decodePrefixedString(limit: 64, "operation")
-        guard !operation.isEmpty else { throw .invalid("operation") }
-        var origin: DynamoCall.Origin = DynamoCall.Origin(
-            caller: login?.caller.tokenName ?? "", invocation: nil, isRetry: false, region: "us-east-1", host: "")
-        origin.offersDrafts = true
-        let context: RequestContext = RequestContext(via: .rpc, by: login?.caller, in: line)
-        let api = DynamoAPI(behind: service.gate)
-        api.call(operation, body: body, from: origin, in: context, on: connection.eventLoop) {
-            [control] reply in
-            control.answer(caller, kind: .table) { buffer, _ in
-                buffer.writeInteger(UInt16(reply.status))
-                buffer.writeImmutableBuffer(reply.body)
-            }
-        }
-    }
-
-    private func handleSecurity(_ frame: Frame, for caller: ControlCaller) throws(DecodingFailure) {
-        var payload = frame.payload
-        guard frame.kind == .ledger else {
-            let command = try SecurityCommand(decoding: &payload)
-            do {
-                return try service.run(command, in: client) { [control] answer in
-                    control.answer(caller, kind: .security) { buffer, _ in answer.encode(into: &buffer) }
-                }
-            } catch {
-                return fail(frame, error.failure)
-            }
-        }
-        guard login?.isMember == true else { throw .invalid("message kind") }
-        let ledger = try AccessLedger(decoding: &payload)
-        try payload.decodeExtensions("ledger")
-        service.security?.answer(ledger) { [control] reply in
-            control.answer(caller, kind: .ledger) { buffer, _ in reply.encode(into: &buffer) }
-        }
     }
 
     /// Returns whether an operation passes the gate. If not, it responds to the request.

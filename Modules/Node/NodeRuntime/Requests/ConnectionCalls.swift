@@ -1,0 +1,115 @@
+import AccessControl
+import Backup
+import Coordinator
+import DynamoProtocol
+import NIOCore
+import NodeCore
+import NodeDynamoAPI
+import NodeGate
+import NodeSecurity
+import RPC
+import RedisCommands
+import RowGroups
+import StateMachines
+import WireFormat
+
+/// The calls of an RPC connection about databases, tables, backups, security and the cluster.
+///
+/// Each method decodes a request and begins it. It returns the failure if the request is refused. Otherwise the
+/// response follows, from any thread.
+struct ConnectionCalls {
+    let service: RPCService
+    let control: ControlRunner
+    /// `nil` if the node has no secret.
+    let requester: Requester?
+    let line: WaitingLine?
+
+    private var client: RequestContext { RequestContext(via: .rpc, by: requester) }
+    private var waitingClient: RequestContext { RequestContext(via: .rpc, by: requester, in: line) }
+
+    /// Begins a `CopyRequest` or a `SalvageRequest`, which follows its timeout in milliseconds.
+    func copy(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+        let timeout: Duration = .milliseconds(min(try payload.decodeVarint("timeout"), 600_000))
+        let completion: @Sendable (ByteBuffer) -> Void = { [control] answer in
+            control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+        }
+        if SalvageRequest.matches(payload) {
+            let request = try SalvageRequest(decoding: payload)
+            return failure { () throws(GateRefusal) in
+                try service.serve(request, within: timeout, in: waitingClient, completion: completion)
+            }
+        }
+        let request = try CopyRequest(decoding: payload)
+        return failure { () throws(GateRefusal) in
+            try service.serve(request, within: timeout, in: waitingClient, completion: completion)
+        }
+    }
+
+    /// Begins an operation of DynamoDB's interface, whose refusals are responses too.
+    func callTables(_ payload: inout ByteBuffer, for caller: ControlCaller, on eventLoop: any EventLoop)
+        throws(DecodingFailure)
+    {
+        let operation: String = try payload.decodePrefixedString(limit: 64, "operation")
+        guard !operation.isEmpty else { throw .invalid("operation") }
+        var origin = DynamoCall.Origin(
+            caller: requester?.tokenName ?? "", invocation: nil, isRetry: false, region: "us-east-1", host: "")
+        origin.offersDrafts = true
+        let api = DynamoAPI(behind: service.gate)
+        api.call(operation, body: payload, from: origin, in: waitingClient, on: eventLoop) { [control] reply in
+            control.answer(caller, kind: .table) { buffer, _ in
+                buffer.writeInteger(UInt16(reply.status))
+                buffer.writeImmutableBuffer(reply.body)
+            }
+        }
+    }
+
+    /// Begins any request about the cluster, including those that change it.
+    func askCluster(_ payload: inout ByteBuffer, for caller: ControlCaller, isPeer: Bool) throws(DecodingFailure)
+        -> KeyFailure?
+    {
+        let request = try ClusterRequest(decoding: &payload)
+        return failure { () throws(GateRefusal) in
+            try service.answer(request, ofPeer: isPeer, in: client) { [control] json in
+                control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
+            }
+        }
+    }
+
+    func serveBackup(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+        let request = try BackupRequest(decoding: &payload)
+        return failure { () throws(GateRefusal) in
+            try service.serve(request, in: client) { [control] response in
+                control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
+            }
+        }
+    }
+
+    func runSecurityCommand(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure)
+        -> KeyFailure?
+    {
+        let command = try SecurityCommand(decoding: &payload)
+        return failure { () throws(GateRefusal) in
+            try service.run(command, in: client) { [control] answer in
+                control.answer(caller, kind: .security) { buffer, _ in answer.encode(into: &buffer) }
+            }
+        }
+    }
+
+    /// Answers the ledger of a remote end that has proved to be a member.
+    func exchangeLedgers(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) {
+        let ledger = try AccessLedger(decoding: &payload)
+        try payload.decodeExtensions("ledger")
+        service.security?.answer(ledger) { [control] reply in
+            control.answer(caller, kind: .ledger) { buffer, _ in reply.encode(into: &buffer) }
+        }
+    }
+
+    private func failure(of begin: () throws(GateRefusal) -> Void) -> KeyFailure? {
+        do {
+            try begin()
+            return nil
+        } catch {
+            return error.failure
+        }
+    }
+}
