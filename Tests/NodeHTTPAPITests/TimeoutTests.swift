@@ -1,3 +1,4 @@
+import ConnectionAdmission
 import NIOCore
 import NIOEmbedded
 import StateMachines

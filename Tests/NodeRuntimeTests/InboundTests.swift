@@ -5,6 +5,7 @@ import NIOCore
 import NIOPosix
 import NodeCore
 import RPC
+import RedisCommands
 import Ring
 import StateMachines
 import Testing
@@ -94,6 +95,37 @@ struct InboundTests {
             await Task.yield()
         }
         await cluster.stop()
+    }
+
+    @Test("A large frame for a group keeps others out until its connection ends, or it is answered")
+    func largeGroupFrames() async throws {
+        try await withClient(configure: { $0.connections.keepaliveInterval = .seconds(600) }) { node, client in
+            let hello = try Hello(role: .client, nodeID: .zero, clusterName: "toystore")
+            let put = PutRequest(
+                key: ByteBuffer(string: "key"), content: .value(ByteBuffer(string: "x"), contentType: ""))
+            var bytes = ByteBuffer()
+            bytes.writeFrame(FrameHeader(kind: .hello, requestID: 0)) { hello.encode(into: &$0) }
+            bytes.writeFrame(FrameHeader(kind: .request, requestID: 1)) { Request.put(put).encode(into: &$0) }
+            bytes.writeFrameHeader(FrameHeader(kind: .group, requestID: 2), payloadByteCount: 60 << 20)
+            let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+                .connect(host: node.endpoint.host, port: node.endpoint.port).get()
+            try await channel.writeAndFlush(bytes)
+            // The put shows that the node has read the header behind it.
+            while await node.get("key") == nil { try await Task.sleep(for: .milliseconds(5)) }
+
+            var request = CopyRequest(.writeRows, in: 0, copy: 1)
+            request.bytes = ByteBuffer(repeating: 0xFF, count: 8 << 20)
+            var payload = ByteBuffer()
+            payload.writeVarint(UInt64(5000))
+            payload.writeImmutableBuffer(request.encoded)
+            let busy = RequestFailure.busy(retryAfterMilliseconds: 1000)
+            let beside = try await client.failure(.group, payload)
+            #expect(beside == busy)
+            try await channel.close()
+            while try await client.failure(.group, payload) == busy {}
+            let afterAnswer = try await client.failure(.group, payload)
+            #expect(afterAnswer == nil)
+        }
     }
 
     @Test("If a response exceeds the maximum frame length, the client gets a failure, and the connection stays open")

@@ -28,9 +28,16 @@ struct ConnectionCalls {
     private var waitingClient: RequestContext { RequestContext(via: .rpc, by: requester, in: line) }
 
     /// Begins a `CopyRequest` or a `SalvageRequest`, which follows its timeout in milliseconds.
-    func copy(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+    func copy(_ payload: inout ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?)
+        throws(DecodingFailure) -> KeyFailure?
+    {
+        guard let claim = claimed ?? service.groupFrames.claim(payload.readableBytes) else {
+            return FrameBudget.refusal
+        }
         let timeout: Duration = .milliseconds(min(try payload.decodeVarint("timeout"), 600_000))
         let completion: @Sendable (ByteBuffer) -> Void = { [control] answer in
+            // First, because the client's next frame needs the room.
+            claim.end()
             control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
         }
         if SalvageRequest.matches(payload) {

@@ -43,6 +43,8 @@ final class InboundConnection: RPCConnectionDelegate {
     private var hasRefused = false
     private var hasAskedForGroups: Bool = false
     private var awaitsRoomForBody: Bool = false
+    /// The room of a client's frame for a group, while that arrives.
+    private var claim: FrameBudget.Claim?
     private var phase: Phase = .serving
 
     /// Whether the remote end is a node.
@@ -161,7 +163,10 @@ final class InboundConnection: RPCConnectionDelegate {
 
     func connection(_ connection: RPCConnection, received frame: Frame) {
         // A response, although this node sends no requests over inbound connections.
-        guard !frame.flags.contains(.reply) else { return }
+        guard !frame.flags.contains(.reply) else {
+            claim = nil
+            return
+        }
         do throws(DecodingFailure) {
             try handle(frame)
         } catch {
@@ -197,6 +202,7 @@ final class InboundConnection: RPCConnectionDelegate {
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {
         shard.remove(id)
         line?.close()
+        claim = nil
         queries.cancelAll()
         // Its blocked commands must not take a value that cannot reach them.
         if hasAskedForGroups { service.groups.receive(.lost(node)) }
@@ -220,7 +226,7 @@ final class InboundConnection: RPCConnectionDelegate {
             if !exchange(&hasAskedForGroups, with: true) { watchTransfers() }
             let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
             return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
-        case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller))
+        case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller, claimed: claim.take()))
         case .table: return try calls.callTables(&payload, for: caller, on: connection.eventLoop)
         case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
         case .ledger:
@@ -291,13 +297,13 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Asks for room before a large request is read, and skips one that is refused.
     private func announce(_ header: FrameHeader, length: Int) {
-        let isForKeys = header.kind == .request
+        let isForKeys = header.kind == .request && header.flags.isEmpty
         guard isForKeys || header.kind == .group && !isPeer else { return }
-        guard header.flags.isEmpty, length >= WaitingLine.largeBodyBytes, let line else { return }
+        guard length >= WaitingLine.largeBodyBytes, let line else { return }
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
             [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage in
             bound.value.awaitsRoomForBody = false
-            if case .refused(let failure) = passage {
+            if let failure = bound.value.claimRoom(for: header.kind, length: length, after: passage) {
                 bound.value.connection.skipIncompleteFrame()
                 bound.value.refuse(header.requestID, of: header.kind, failure)
             }
@@ -308,6 +314,14 @@ final class InboundConnection: RPCConnectionDelegate {
         }
         awaitsRoomForBody = true
         connection.holdInput()
+    }
+
+    /// Returns why an announced frame is refused. The line only paces frames, so one for a group also needs a claim.
+    private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>) -> KeyFailure? {
+        if case .refused(let failure) = passage { return failure }
+        guard kind == .group, connection.isOpen else { return nil }
+        claim = service.groupFrames.claim(length)
+        return claim == nil ? FrameBudget.refusal : nil
     }
 
     /// Responds to a request that the node has no room for, as its shard would.

@@ -16,8 +16,10 @@ struct RPCService: Sendable {
     let node: LocalNodeService
     /// `nil` if the node has no secret.
     let security: NodeGuard?
+    let groupFrames: FrameBudget
 
-    init(of node: LocalNodeService, behind gate: Gate, security: NodeGuard?) {
+    init(of node: LocalNodeService, behind gate: Gate, security: NodeGuard?, groupFrames: FrameBudget) {
+        self.groupFrames = groupFrames
         self.security = security
         self.gate = gate
         self.node = node

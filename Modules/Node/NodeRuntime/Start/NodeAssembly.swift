@@ -97,7 +97,9 @@ struct NodeAssembly {
         }
         MetricsCollector(service: service, clients: port.clients, security: security).start()
         startSecurity(dialer: dialer, control: control, storage: storage)
-        await admit(to: RPCService(of: service, behind: gate, security: security), shards: shards, control: control)
+        let groupFrames = FrameBudget(byteLimit: configuration.bufferBytes(atMost: 32 << 20))
+        let rpc = RPCService(of: service, behind: gate, security: security, groupFrames: groupFrames)
+        await admit(to: rpc, shards: shards, control: control)
 
         return NodeServer(
             service: service, gate: gate, security: security, name: name, endpoint: endpoint, group: environment.group,

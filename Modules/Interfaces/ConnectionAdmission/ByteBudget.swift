@@ -1,15 +1,15 @@
 import Synchronization
 
 /// A limit on the bytes that several requests hold together.
-final class ByteBudget: Sendable {
+package final class ByteBudget: Sendable {
     private let rest: Mutex<Int>
 
-    init(_ limit: Int) {
+    package init(_ limit: Int) {
         rest = Mutex(limit)
     }
 
     /// Takes `bytes` from the budget; returns `false` if fewer are left. A smaller amount may still be available.
-    func take(_ bytes: Int) -> Bool {
+    package func take(_ bytes: Int) -> Bool {
         rest.withLock { rest in
             guard bytes <= rest else { return false }
             rest -= bytes
@@ -18,7 +18,7 @@ final class ByteBudget: Sendable {
     }
 
     /// Returns bytes to the budget.
-    func giveBack(_ bytes: Int) {
+    package func giveBack(_ bytes: Int) {
         rest.withLock { $0 += bytes }
     }
 }
