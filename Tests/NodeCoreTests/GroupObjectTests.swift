@@ -113,6 +113,15 @@ import WireFormat
         #expect(listed.map(\.number).sorted() == Array(1..<30))
     }
 
+    @Test func `a sick member is the last to run a group`() throws {
+        let well = try VirtualCluster.resting(3).script.nodes[0].view
+        let usual = well.runners(forHead: keys.head(of: group))
+        let view = ClusterView(
+            ring: well.ring, own: well.own, unreachable: [], gossipAddresses: [:], generation: well.generation,
+            standing: well.standing, sick: SickList(notes: [SickNote(of: usual[0], isDiskSlow: true, unreached: [])]))
+        #expect(view.runners(forHead: keys.head(of: group)) == [usual[1], usual[2], usual[0]])
+    }
+
     @Test func `pages survive a power cut of nodes that do not sync other writes`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.durability = .interval }
         for number in 0..<5 { #expect(try call(.writePage(name(number), bytes(9000)), in: cluster) == .written) }
@@ -148,6 +157,40 @@ import WireFormat
         cluster.run(.seconds(5))
         #expect(usage(in: cluster).map(\.records) == [2, 2])
         #expect(cluster.script.nodes.map(\.reader.hintCount).sorted() == [0, 1])
+    }
+
+    /// Returns the delete of page 0 at its coordinator.
+    private func delete(_ stage: ClientWrite.Stage, in store: ObjectStore) -> ClientWrite {
+        let key = keys.page(name(0), of: group)
+        var write = ClientWrite(
+            token: store.tokenSpace.token(of: key).value, key: key, content: .tombstone, seeing: .everythingHere,
+            generation: store.reader.generation)
+        write.stage = stage
+        return write
+    }
+
+    @Test func `a discard leaves an earlier tombstone to reaping`() throws {
+        let cluster = try VirtualCluster.resting(1)
+        try fill(cluster, pages: 1)
+        let store = cluster.script.nodes[0].store
+        for stage in [ClientWrite.Stage.first, .discard] {
+            _ = store.prepare(.write(delete(stage, in: store)), wall: 1)
+            try store.commit()
+            #expect(usage(in: cluster).map(\.deleted) == [1], "\(stage)")
+        }
+    }
+
+    @Test(arguments: [false, true])
+    func `a hint in the batch of a discard is not stored`(comesFirst: Bool) throws {
+        let cluster = try VirtualCluster.resting(1)
+        try fill(cluster, pages: 1)
+        let store = cluster.script.nodes[0].store
+        let discard = delete(.discard, in: store)
+        let hint = StoreOperation.hint(recipient: NodeID(high: 9, low: 9), token: discard.token, key: discard.key)
+        let operations: [StoreOperation] = comesFirst ? [hint, .write(discard)] : [.write(discard), hint]
+        for operation in operations { _ = store.prepare(operation, wall: 1) }
+        try store.commit()
+        #expect(store.reader.hintCount == 0)
     }
 
     @Test func `a deleted page leaves a tombstone while a member cannot discard it`() throws {

@@ -53,6 +53,14 @@ import WireFormat
         #expect(patient.check.nextDeadline == nil)
     }
 
+    @Test func `a disk is not compared with old answers`() {
+        var patient = Patient()
+        _ = patient.run(1, stall: 500, peers: [1, 1])
+        _ = patient.run(3, stall: 500, peers: [])
+        let isSick = patient.run(2, stall: 9000, peers: [])
+        #expect(!isSick)
+    }
+
     @Test func `a link is broken only once most peers have kept reaching its far end`() {
         let (far, dead) = (Self.node(8), Self.node(9))
         let answers = [Vitals(diskMicroseconds: nil, unreached: [dead]), Vitals(diskMicroseconds: nil, unreached: [])]
@@ -61,6 +69,24 @@ import WireFormat
         #expect(patient.check.unreached == [])
         patient.run(1, lost: [far, dead], answers)
         #expect(patient.check.unreached == [far])
+    }
+
+    @Test(arguments: [(1, 2), (2, 1)])
+    func `both ends of a broken link are passed over, and one stays ready`(reporter: Int, farEnd: Int) {
+        let note = SickNote(of: Self.node(reporter), isDiskSlow: false, unreached: [Self.node(farEnd)])
+        let list = SickList(notes: [note])
+        let members = [1, 2, 3].map(Self.node)
+        let passedOver = members.map(list.passesOver)
+        let cutOff = members.map(list.memberCutOff)
+        #expect(passedOver == [true, true, false])
+        #expect(cutOff == [nil, members[0], nil])
+    }
+
+    @Test func `newer work does not hide a stall`() {
+        var meter = DiskMeter()
+        meter.beginWork(at: .zero)
+        meter.beginWork(at: Instant(nanoseconds: 8))
+        #expect(meter.reading(at: Instant(nanoseconds: 9)).stall == 9)
     }
 
     @Test func `the meter discounts large commits, and forgets old ones for itself before it does for others`() {

@@ -147,6 +147,16 @@ private final class SlowShutdown: ChannelOutboundHandler {
         #expect(!client.channel.isActive)
     }
 
+    @Test func `a write whose reply is lost does not invite a retry`() throws {
+        var configuration = RedisAPIConfiguration()
+        configuration.isAtomic = true
+        configuration.reconnectsInOutage = true
+        let client = try TestConnection(configuration: configuration, groups: groups)
+        client.send("INCR a")
+        _ = end(.unknown(GroupFailure(.tooLarge, "lost")))
+        #expect(client.replies() == "-UNCERTAIN outcome unknown: lost|")
+    }
+
     @Test func `a node that stops withdraws a blocked command, and delivers what that has taken meanwhile`() {
         client.send("BLPOP q 0")
         client.channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent())
@@ -168,6 +178,22 @@ private final class SlowShutdown: ChannelOutboundHandler {
         #expect(withdrawals == 1 && client.channel.isActive)
         #expect(end(.notApplied(GroupFailure(.expired, "withdrawn"))) == "" && sent.isEmpty)
         client.wait(.seconds(3))
+    }
+
+    @Test(arguments: [(100, 100, true), (20, 100, false), (100, 1000, false)])
+    func `a client holds a job if it sends about as much as it has taken`(taken: Int, pushed: Int, holdsJob: Bool)
+        throws
+    {
+        var output = StepOutput()
+        output.reply = .bulk(ByteBuffer(repeating: 120, count: taken))
+        output.hasWritten = true
+        client.send("LPOP due")
+        _ = end(.done(output.encoded))
+        client.send("RPUSH q " + String(repeating: "x", count: pushed))
+        let programs = groups.held.withLock { $0.map(\.request.program) }
+        var program = try #require(programs.first)
+        let step = try DatabaseStep(decoding: &program)
+        #expect(step.options.contains(.holdsJob) == holdsJob)
     }
 
     @Test func `a full disk and a large value are called what they are`() throws {

@@ -52,6 +52,11 @@ import Testing
         #expect(poll(member(2), member(3), isSettled: false) == "1 to 2")
     }
 
+    @Test func `a Sentinel without a master does not wait for a silent member`() {
+        #expect(poll(member(3, .cutOff)) == nil)
+        #expect(poll(member(2), member(3), isSettled: false) == "1 to 2")
+    }
+
     @Test func `after a broken link, a Sentinel waits before it agrees with the others again`() {
         #expect(poll(member(2), member(3)) == "1 to 2")
         for _ in 0..<MasterChoice.holdDown { #expect(poll(member(1), member(2), member(3)) == nil) }

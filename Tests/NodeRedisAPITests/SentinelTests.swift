@@ -81,6 +81,12 @@ import Testing
         #expect(atomic.send("INFO replication").contains("role:slave|"))
     }
 
+    @Test func `a master that is lost is no longer named`() throws {
+        watch.choose(from: [otherID: other], isSettled: true)
+        watch.choose(from: [:], isSettled: true)
+        #expect(try connect().send("SENTINEL get-master-addr-by-name m") == "*-1|")
+    }
+
     @Test func `a node keeps its rank while it serves, and loses it by a stall`() async {
         node.otherAnswers.answers[otherID] = RedisAnswer([other.entry])
         for _ in 0..<5 {

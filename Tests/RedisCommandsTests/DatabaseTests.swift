@@ -21,6 +21,15 @@ import Testing
         #expect(waiting.map { database.reply(to: $0)?.text() } == ["*2|$1|k|$1|a", "$1|b", "*2|$4|next|$1|b", nil])
     }
 
+    @Test(arguments: ["SETBIT k 0 1", "SETRANGE k 9 y", "APPEND k y"])
+    func `a watch notices a change of a part of a long string`(line: String) {
+        database.run("SETRANGE k 5000 x")
+        let stamp = database.perform(.watch(arguments("k")))
+        #expect(execute("EXISTS k", watching: "k", stamp: stamp) == "*1|:1")
+        database.run(line)
+        #expect(execute("EXISTS k", watching: "k", stamp: stamp) == "*-1")
+    }
+
     @Test func `a blocked read of a stream gets what follows its arrival, or the end of its group`() {
         database.run("XADD k 1 f old, XGROUP CREATE k g $")
         let waiting = [

@@ -39,6 +39,11 @@ import Testing
         #expect(transact(lines) != refusal)
     }
 
+    @Test func `a step that acknowledges an entry may store its result`() {
+        database.run("XREADGROUP GROUP group w STREAMS stream >")
+        #expect(transact("XACK stream group 1-0, RPUSH results \(large)") == .array([.integer(1), .integer(1)]))
+    }
+
     @Test func `a client that holds a job may put it into a queue`() {
         database.options = .holdsJob
         #expect(transact("RPUSH jobs d") == .array([.integer(4)]))

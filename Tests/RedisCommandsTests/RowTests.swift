@@ -88,6 +88,13 @@ import Testing
         }
     }
 
+    @Test func `a search in a list compares the whole of a large element`() {
+        let jobs = ["a", "b"].map { ByteBuffer(string: String(repeating: "x", count: 70_000) + $0) }
+        database.run(arguments("RPUSH k") + jobs)
+        #expect(database.run(arguments("LPOS k") + [jobs[1]]) == .integer(1))
+        #expect(database.run(arguments("LREM k 0") + [jobs[0]]) == .integer(1))
+    }
+
     @Test func `members that begin each other are in order around the length of a key`() {
         func name(_ length: Int) -> String { String(repeating: "x", count: length) }
         for length in [256, 258, 255, 257] { #expect(database.run("ZADD k 1 \(name(length))") == ":1") }

@@ -68,6 +68,24 @@ import Testing
         #expect(nodes.send("get job").text == "a")
     }
 
+    @Test func `an overdue waiter that is withdrawn has its timeout to fetch its receipt`() {
+        let request = GroupRequest(program: bytes("take job"), patience: .seconds(1), outlasts: .outage)
+        var pending = PendingRequest(request, of: 0, at: .zero)
+        let late = Instant.zero.advanced(by: .seconds(60))
+        pending.withdraw(at: late)
+        #expect(pending.deadline == late.advanced(by: request.timeout))
+    }
+
+    @Test func `a silent session ends once it is no longer spared`() {
+        let head = Batches().head
+        var leases = Leases()
+        leases.spareSessions(ticks: 8)
+        for _ in 0..<7 { leases.tick(with: head, limit: 4) }
+        #expect(leases.expired(in: head, limit: 4) == [])
+        leases.tick(with: head, limit: 4)
+        #expect(leases.expired(in: head, limit: 4) == [1])
+    }
+
     @Test func `a waiter is not in doubt if it meets a frozen runner after its node's session has ended`() {
         nodes.send("set a", at: 1)
         nodes.wait(seconds: 7)
@@ -111,6 +129,13 @@ import Testing
         nodes.holding = []
         nodes.wait(seconds: 1)
         #expect(Array(outcomes[1...3]) == ["x"] + later)
+    }
+
+    @Test(arguments: [(300, true), (900, false)])
+    func `a batch that runs far longer than any program may is not at work`(seconds: Int, isAtWork: Bool) {
+        var activity = Activity()
+        for _ in 0..<Int(Duration.seconds(seconds) / GroupLimits().tick) { activity.tick(isRunning: true) }
+        #expect(activity.isAtWork == isAtWork)
     }
 
     @Test func `a runner whose owners do not answer is not at work, and drops what its senders give up`() {

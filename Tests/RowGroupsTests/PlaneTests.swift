@@ -87,6 +87,12 @@ import Testing
         #expect(!nodes.log.contains { $0.hasSuffix(" renew") || $0.hasPrefix("1 runs") }, "\(nodes.log)")
     }
 
+    @Test func `the first of thousands of writes wakes its waiter`() {
+        nodes.send("take a", at: 1, patience: 9)
+        nodes.send("set a x" + String(repeating: ", set b", count: 5000))
+        #expect(nodes.outcomes[0].text == "x")
+    }
+
     @Test func `waiters run between the steps of a program, which ends before one that fails or waits`() {
         nodes.send("take a", at: 1, patience: 9)
         #expect(nodes.send("add a x; get a; add b y; set b z, fail; add b !").text == "xnily")

@@ -45,6 +45,12 @@ import Testing
         #expect(!isDone)
     }
 
+    @Test func `the rows of a table that is being restored are not orphans`() throws {
+        _ = try shop.fill(["p=a"], as: "u")
+        try recover(.shard(0), .search(from: ByteBuffer(), .all))
+        #expect(try shop.census() == [.item: 1])
+    }
+
     @Test func `a table that the catalogue has lost leaves the shards and the caches`() throws {
         shop.write([put("p=a c=red")], at: 1)
         try shop.run(in: .catalogue) { try $0.rows.beginDraft(as: 1) }

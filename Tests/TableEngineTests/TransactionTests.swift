@@ -192,6 +192,16 @@ import Testing
         #expect(prepared == ["tables/33", "tables/30", "tables/catalogue", "tables/30"])
     }
 
+    @Test func `a delete that leaves only a receipt spares the last of the reserve`() throws {
+        shop.write([delete("absent")], name: .invocation(isRetry: false))
+        let index = try #require(shop.steps.firstIndex(of: .prepare))
+        var group = IdealGroup()
+        let end = try group.run(seed: 0) { rows throws(GroupFailure) in
+            try TableInterpreter.run(shop.programs[index].program, on: rows, at: CommonTime(0))
+        }
+        #expect(end.purpose == .work(jobs: 0))
+    }
+
     @Test func `only steps that store an item do without the reserve of a full disk`() throws {
         var usesReserve: [Bool?] = []
         shop.tables.intercept = { [unowned shop] request, name in
