@@ -15,6 +15,8 @@ struct SegmentState: Sendable {
     var endingBytes = 0
     /// When these values expire.
     var ends = EndingBytes()
+    /// The headers of the batches that compaction has written since the start. Another copy would have them again.
+    var copiedHeaderBytes: Int = 0
     var condition = SegmentCondition.sound
     /// Whether a read has failed, and that was reported.
     var hasFailedReads = false

@@ -13,6 +13,7 @@
 ///
 /// Groups rewrite heads and pages in order to shrink, so the reserve fills with garbage that these rules would leave.
 /// Once a quarter of it is used, far less garbage is enough, and the segment that is being written competes too.
+/// However many other segments there are, they then keep at most 1/16 of the reserve as garbage.
 struct CompactionChoice {
     let configuration: LogEngine.Configuration
     /// The segment that is being written.
@@ -21,13 +22,14 @@ struct CompactionChoice {
     let free: Int
     let isShort: Bool
     let isIdle: Bool
-    /// Whether the disk has room only for deletes.
-    let isNearlyOut: Bool
+    let reserve: SpaceReserve
 
     private static let shortSegmentLimit = 16
 
     /// Returns the number of the segment, or `nil` if none is worth it. O(segments).
     func segment(in catalog: borrowing Catalog) -> UInt32? {
+        let isNearlyOut = free < reserve.floor(for: .copy)
+        let shareOfReserve = reserve.byteCount / 16 / max(catalog.segments.count, 1)
         var live = 0
         var total = 0
         var best: (garbage: Int, number: UInt32)?
@@ -46,9 +48,8 @@ struct CompactionChoice {
             live += needed
             total += segment.end
             guard !segment.condition.awaitsStart, segment.nextTry <= catalog.choices else { continue }
-            let garbage = segment.end - SegmentHeader.byteCount - needed
-            // The headers of batches count as garbage, and a copy has them again. Both bounds are well above them.
-            let isLastResort = isNearlyOut && garbage >= max(segment.end / 512, 4 << 10)
+            let garbage = segment.end - SegmentHeader.byteCount - segment.copiedHeaderBytes - needed
+            let isLastResort = isNearlyOut && garbage > min(max(segment.end / 512, 4 << 10), shareOfReserve)
             let isWorthwhile = (garbage * (isShort ? 30 : 10) > segment.end || isLastResort) && needed < free
             // Without a minimum, each pause of a few writes would cost a new segment.
             if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { oldest = oldest ?? segment.number }

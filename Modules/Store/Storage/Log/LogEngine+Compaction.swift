@@ -64,7 +64,7 @@ extension LogEngine {
         let free = reserve.byteCount > 0 ? freeSpace(&writer) ?? .max : .max
         let choice = CompactionChoice(
             configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
-            isIdle: writer.isIdle, isNearlyOut: free < reserve.floor(for: .copy))
+            isIdle: writer.isIdle, reserve: reserve)
         return catalog.withLock { catalog in
             catalog.choices += 1
             let chosen: UInt32? = choice.segment(in: catalog)
@@ -157,6 +157,9 @@ extension LogEngine {
         try writeEncodedBatch(.sync, &writer)
         catalog.withLock { catalog in
             catalog.shrunkenValues += shrunken
+            if let index = catalog.index(of: active.number) {
+                catalog.segments[index].copiedHeaderBytes += BatchHeader.byteCount
+            }
             for record in moved {
                 catalog.move(record.head.token, to: record.slot, in: record.space)
                 // Skip expired values that did not shrink, or they would be copied again and again.
