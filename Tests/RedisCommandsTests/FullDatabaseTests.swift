@@ -10,6 +10,7 @@ import Testing
 
     init() {
         database.run("RPUSH jobs a b c, SADD pool a b, XADD stream 1 job a, XGROUP CREATE stream group 0")
+        database.run("ZADD window 1 a 2 b")
         database.isFull = true
     }
 
@@ -56,7 +57,10 @@ import Testing
         #expect(database.rows.count == before + 2 * 512)
     }
 
-    @Test(arguments: ["LPUSH jobs d, RPOP jobs", "SREM pool a, SADD pool c", "LMOVE jobs jobs LEFT RIGHT"])
+    @Test(arguments: [
+        "LPUSH jobs d, RPOP jobs", "SREM pool a, SADD pool c", "LMOVE jobs jobs LEFT RIGHT",
+        "ZREMRANGEBYSCORE window 0 2, ZADD window 3 c", "XADD stream MAXLEN 0 2 job b",
+    ])
     func `a step that replaces an element takes no job`(lines: String) {
         #expect(transact("\(lines), SET key \(large)") == refusal)
     }
@@ -64,5 +68,11 @@ import Testing
     @Test func `a job that Celery has got from another runner is written back`() {
         #expect(transact("ZADD index 1 tag, HSET articles tag \(large)") == refusal)
         #expect(transact("ZADD app:unacked_index 1 tag, HSET app:unacked tag \(large)") != refusal)
+    }
+
+    @Test(arguments: [("ZREMRANGEBYSCORE window 0 2", true), ("SREM pool a b", true), ("RPOP jobs", false)])
+    func `a job earns room for its result, and a removed member does not`(line: String, isRefused: Bool) {
+        database.run(line)
+        #expect((transact("SETEX result 60 \(large.prefix(34_000))") == refusal) == isRefused)
     }
 }

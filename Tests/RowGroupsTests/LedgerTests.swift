@@ -80,8 +80,31 @@ import Testing
 
     @Test func `the part for removals takes back the jobs that were taken, and one of an earlier runner`() {
         #expect(admit(50_000, .writeBack, times: 2, from: .removal) == 1)
-        admit(-50_000, .work(jobs: 1), times: 101, from: .removal)
-        #expect((100..<120).contains(admit(50_100, .writeBack, times: 200, from: .removal)))
+        #expect(admit(-50_000, .pop, times: 100, from: .removal) == 100)
+        #expect(admit(50_100, .writeBack, times: 200, from: .removal) == 100)
+    }
+
+    @Test(arguments: [1, 30])
+    func `workers that only hold jobs are refused a pop, and never a write-back`(workers: Int) {
+        for _ in 0..<500 {
+            let pops = admit(-100, .pop, times: workers, from: .removal)
+            #expect(admit(130, .writeBack, times: pops, from: .removal) == pops)
+        }
+        #expect(admit(-100, .pop, from: .removal) == 0)
+        #expect(admit(-130, .work(jobs: 1), times: workers, from: .removal) == workers)
+        #expect(admit(-100, .pop, from: .removal) == 1)
+    }
+
+    @Test(arguments: [ProgramPurpose.work(jobs: 0), .release(members: 1)])
+    func `a lock comes and goes without feeding a producer for ever`(removal: ProgramPurpose) throws {
+        var produced = 0
+        for _ in 0..<2000 {
+            try #require(admit(25, worker) == 1, "the lock is refused after \(produced) bytes of the producer")
+            admit(-25, removal)
+            produced += 20 * admit(20, producer)
+        }
+        #expect(produced < 20 * 800)
+        #expect(admit(50, .bookkeeping(kind: "heartbeat", bytesPerJob: 0)) == 1)
     }
 
     @Test func `a retry gets the room of its job, and a producer that keeps trying does not`() {

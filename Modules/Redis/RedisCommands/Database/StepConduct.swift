@@ -3,6 +3,10 @@ import StateMachines
 
 /// What a step has done to the keys, from which a full store tells workers from producers.
 struct StepConduct {
+    private enum Change {
+        case pop, removalOfMembers, other
+    }
+
     /// What each kind of bookkeeping may add for a job. Locks and results get more, because they go by themselves.
     private static let bytesPerJob: (lasting: Int, expiring: Int) = (256, 4 << 10)
     /// Numbers of arguments tell a lock from another `SET`. Higher ones only count elements.
@@ -11,8 +15,11 @@ struct StepConduct {
     /// The entries of streams that consumers have got or finished.
     var jobs: Int = 0
     /// By how many elements each list, set or sorted set has grown. One that has shrunk has given out jobs.
-    var lengthChanges: [ByteBuffer: Int] = [:]
-    var hasChangedValue: Bool = false
+    private var lengthChanges: [ByteBuffer: Int] = [:]
+    /// The sets and sorted sets that have got members. A step that also removes some is trimming them.
+    private var refilledSets: Set<ByteBuffer> = []
+    /// What all changes of values have in common; `nil` without any.
+    private var change: Change?
     private var hasExpiringKey: Bool = false
     private var hasWrittenBack: Bool = false
     /// The name of a lasting queue that has become longer.
@@ -22,6 +29,18 @@ struct StepConduct {
 
     mutating func note(command name: String, argumentCount: Int) {
         commands.insert("\(name)/\(min(argumentCount, Self.argumentLimit))")
+    }
+
+    mutating func noteChange(by event: String) {
+        guard change != .other else { return }
+        let next: Change =
+            event == "rpop" ? .pop : event == "srem" || event.hasPrefix("zrem") ? .removalOfMembers : .other
+        change = change == nil || change == next ? next : .other
+    }
+
+    mutating func noteLength(of name: ByteBuffer, changedBy added: Int, isList: Bool) {
+        lengthChanges[name, default: 0] += added
+        if added > 0, !isList { refilledSets.insert(name) }
     }
 
     mutating func noteLongerQueue(named name: ByteBuffer) { queue = queue ?? name }
@@ -38,8 +57,11 @@ struct StepConduct {
 
     /// Returns what the step is for. A client that holds a job may put it into a queue, since it would be lost.
     func purpose(holdingJob: Bool) -> ProgramPurpose {
-        let jobs = lengthChanges.values.reduce(self.jobs) { $0 + max(-$1, 0) }
-        if jobs > 0 || !hasChangedValue { return .work(jobs: jobs) }
+        var jobs = self.jobs
+        for (name, added) in lengthChanges where added < 0 && !refilledSets.contains(name) { jobs -= added }
+        if change == .pop, jobs == 1 { return .pop }
+        if change == .removalOfMembers { return .release(members: jobs) }
+        if jobs > 0 || change == nil { return .work(jobs: jobs) }
         if queue != nil, !holdingJob { return .enqueue }
         if hasWrittenBack { return .writeBack }
         if commands.isEmpty { return .data }

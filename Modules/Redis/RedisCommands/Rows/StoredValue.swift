@@ -203,7 +203,7 @@ final class StoredValue: KeyValue {
         let (changed, isRetimed): (ValueKind?, Bool) = (changedKind.take(), exchange(&isExpiryChanged, with: false))
         guard record == nil ? stored != nil : changed != nil || isRetimed else { return }
         try save()
-        if changed != nil { database.access.conduct.hasChangedValue = true }
+        if changed != nil { database.access.conduct.noteChange(by: event) }
         if expiry != 0 { database.access.conduct.noteExpiry(of: name) }
         if let changed { try database.notify(KeyEvents(changed), event, name) }
         if record == nil {
@@ -217,7 +217,7 @@ final class StoredValue: KeyValue {
         let added = view.count - exchange(&announcedCount, with: view.count)
         // Producers trim lists and streams, and nobody gets these elements.
         if kind != .hash, kind != .stream, event != "ltrim" {
-            database.access.conduct.lengthChanges[name, default: 0] += added
+            database.access.conduct.noteLength(of: name, changedBy: added, isList: kind == .list)
         }
         if added > 0, kind == .hash { database.access.conduct.noteLongerHash(named: name) }
         guard added > 0, database.access.rows.isStoreFull else { return }
@@ -235,7 +235,7 @@ final class StoredValue: KeyValue {
         try Timetable(section: access[.expiries]).move(key, from: stored?.expiry ?? 0, to: expiry)
         if let record { try row.set(ByteBuffer(), to: record.encoded) } else { try row.remove(ByteBuffer()) }
         if exchange(&stored, with: record) == nil, exists {
-            access.conduct.hasChangedValue = true
+            access.conduct.noteChange(by: "new")
             try AbsenceWatches(access: access).end(of: key)
             try database.notify(.new, "new", name)
         }
