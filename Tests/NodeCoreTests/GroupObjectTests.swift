@@ -193,7 +193,7 @@ import WireFormat
         #expect(store.reader.hintCount == 0)
     }
 
-    @Test func `a deleted page leaves a tombstone while a member cannot discard it`() throws {
+    @Test func `beside a member of release 0.5, a deleted page leaves a tombstone, and no head is buried`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.reaping.period = nil }
         try fill(cluster, pages: 1)
         cluster.crash(2)
@@ -203,6 +203,10 @@ import WireFormat
         #expect(try call(.deletePage(name(0)), in: cluster) == .written)
         cluster.run(.seconds(1))
         #expect(usage(in: cluster).map(\.deleted) == [1, 1, 1])
+        let burial = try call(.buryHead, in: cluster)
+        let refusal: GroupFailure? = if case .failed(let failure, isCertain: true) = burial { failure } else { nil }
+        #expect(refusal?.kind == .invalid, "\(burial)")
+        #expect(refusal?.reason.contains("upgrade it first") == true)
     }
 
     @Test func `a deleted page that repair brings back is removed at its source, without a sweep`() throws {

@@ -57,6 +57,21 @@ import Testing
         try check(head, is: golden, encode: { head in { $0 = head.encoded } }, decode: { try GroupHead(decoding: $0) })
     }
 
+    @Test func `the loss mark and the stand-in for a lost head have these bytes`() throws {
+        var mark = ByteBuffer()
+        mark.writeMultipleIntegers(0xf9c1_6e0b_a753_d28e as UInt64, 0x84b7_1fe6_3c90_5ad4 as UInt64)
+        #expect(GroupKeys.lossMark == mark)
+        #expect(throws: DecodingFailure.invalid("format")) { try GroupHead(decoding: GroupKeys.lossMark) }
+        let golden = """
+            01 0000000000000009 00 \
+            01 01 00 01 00 0000000000000000 00 0000000000000000 0000000000000000 00 00 \
+            01 00 00 00 00 00
+            """
+        try check(
+            GroupHead.standIn(id: 9), is: golden, encode: { head in { $0 = head.encoded } },
+            decode: { try GroupHead(decoding: $0) })
+    }
+
     @Test func `rows out of order are rejected`() {
         var page = ByteBuffer(bytes: [1, 0, 14, 0, 1, 0, 0, 0, 0, 0x61, 0, 1, 0, 0, 0, 0, 0x61, 0])
         #expect(throws: DecodingFailure.invalid("rows")) { try Page(decoding: &page) }

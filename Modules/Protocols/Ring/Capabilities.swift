@@ -62,7 +62,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let channelGrants: Self = Self(rawValue: 1 << 22)
     /// Tells Sentinels whether it can serve its atomic Redis port.
     package static let sentinels: Self = Self(rawValue: 1 << 23)
-    /// Removes a dead page of a group without a tombstone, if its coordinator says so.
+    /// Removes a dead page of a group without a tombstone, if its coordinator says so, and reads loss marks.
     package static let pageDiscards: Self = Self(rawValue: 1 << 24)
     /// Takes programs and outputs of atomic databases above 16 MiB, and waits for a long command.
     package static let largeSteps: Self = Self(rawValue: 1 << 25)

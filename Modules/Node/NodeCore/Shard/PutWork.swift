@@ -54,6 +54,13 @@ final class ReceivedPut: Sendable {
         return request.content == .tombstone && request.replacesUnseen
     }
 
+    /// Whether it writes the loss mark over the head of a group.
+    var buriesHead: Bool {
+        guard ClosedKeys.contains(key), case .plain(let request) = request, case .value(let bytes, _) = request.content
+        else { return false }
+        return bytes == AtomicOperation.lossMark
+    }
+
     /// Whether it is a plain write whose response has the object.
     var returnsObject: Bool {
         if case .plain(let request) = request { request.returnsObject } else { false }

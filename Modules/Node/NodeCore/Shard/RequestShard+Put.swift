@@ -32,6 +32,9 @@ extension RequestShard {
         if let refusal = view.refusalOfGroups, ClosedKeys.contains(put.key) {
             return fail(.invalid(refusal), put, at: now, into: &effects)
         }
+        if !view.discardsPages, put.buriesHead, let refusal = Capabilities.pageDiscards.refusal(by: view.ring.members) {
+            return fail(.invalid("a lost root record cannot be replaced yet: \(refusal)"), put, at: now, into: &effects)
+        }
         guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: options.sloppy, at: now) else {
             if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
             return fail(unavailable(options, plan), put, at: now, into: &effects)
