@@ -82,7 +82,7 @@ struct ChangeOptions: ParsableArguments {
         let names: String = gone.map(\.name).joined(separator: ", ")
         console.remark(
             "without the data of \(names), recent writes may be lost: after toystore wait, run toystore repair --lost, "
-                + "and then, if you have tables, \(LossReport.remedy)\n")
+                + "and then, if you have tables, toystore repair --accept-loss, even if nothing is found\n")
     }
 
     /// Says that a member which goes keeps the secret, if the cluster has one.

@@ -18,14 +18,12 @@ struct LossReport: Encodable {
         }
     }
 
-    /// The command that makes tables agree with shards that have gone back without a gap.
-    static let remedy: String = "toystore repair --accept-loss --rebuild-indexes"
-
     private static let blindSpot: String =
         "Recent writes can be lost without a trace. If two owners' disks are gone, or a node has had --accept-loss on, "
-        + "tables need \(remedy)."
+        + "tables need toystore repair --accept-loss."
     private static let rebuildWarning: String =
-        "All indexes are being built again. Wherever recent writes were lost, transactions may be torn."
+        "All indexes are being built again. Wherever recent writes were lost, transactions may be torn, "
+        + "and the creation, change or deletion of a table may be undone."
 
     let gaps: [TableRecovery.Gap]
     let warnings: [String]
@@ -35,9 +33,9 @@ struct LossReport: Encodable {
 
     /// Reads all of their pages. With `acceptAll`, each goes back to an earlier state that a member keeps.
     /// Without one, the tables give up what is lost. A database does not, because its values span pages.
-    init(_ mode: TableRecovery.Mode, rebuildsIndexes: Bool, through links: MemberLinks, on console: Console)
-        async throws
-    {
+    init(_ mode: TableRecovery.Mode, through links: MemberLinks, on console: Console) async throws {
+        // A shard that was only behind shows no gap, so no index can be trusted.
+        let rebuildsIndexes = mode != .survey
         let recovery = try TableRecovery(links, on: console)
         var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []

@@ -11,7 +11,7 @@ struct Repair: Verb {
         usage: """
             toystore repair [--now | --pause | --resume] [--check] [<options>]
             toystore repair --lost [<options>]
-            toystore repair [--accept-loss [--gaps-only]] [--rebuild-indexes] [<options>]
+            toystore repair --accept-loss [--gaps-only] [<options>]
             """,
         discussion:
             "The members compare and repair their copies all the time, so you need not schedule this. REPAIRED counts a key once for each of the member's comparisons that has repaired it, at either side."
@@ -23,18 +23,16 @@ struct Repair: Verb {
     @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
     @Flag(help: "Name the tables and atomic databases with data that no owner has. Exit with 1 if there are any.")
     var lost: Bool = false
-    @Flag(help: "Go back to the earlier state that a member keeps. Without one, give up such data of tables.")
+    @Flag(help: "Go back to the state that a member keeps, or else give up such data of tables. Rebuild all indexes.")
     var acceptLoss: Bool = false
     @Flag(help: "With --accept-loss: take nothing back. Tables give up their lost pages, and their earlier states.")
     var gapsOnly: Bool = false
-    @Flag(help: "Build all indexes again, after nodes have given up data. They cannot be read meanwhile.")
-    var rebuildIndexes: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
         guard acceptLoss || !gapsOnly else { throw CommandFailure(.usage, "--gaps-only needs --accept-loss.") }
-        guard !lost, !acceptLoss, !rebuildIndexes else { return try await handleLoss(on: console) }
+        guard !lost, !acceptLoss else { return try await handleLoss(on: console) }
         guard [now, pause, resume].count(where: { $0 }) <= 1 else {
             throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
         }
@@ -46,19 +44,12 @@ struct Repair: Verb {
     }
 
     private func handleLoss(on console: Console) async throws(CommandFailure) {
-        guard [now, pause, resume, check, lost, acceptLoss || rebuildIndexes].count(where: { $0 }) == 1 else {
-            throw CommandFailure(.usage, "of these options, only --accept-loss and --rebuild-indexes go together.")
-        }
-        guard lost || acceptLoss else {
-            try await cluster.withMembers(on: console, to: "rebuild the indexes") {
-                try await TableRecovery($0, on: console).rebuildIndexes()
-            }
-            let text = "the indexes are being built again: toystore tables shows the progress\n"
-            return try console.write(cluster.json ? ["rebuilding": true].json : text)
+        guard [now, pause, resume, check, lost, acceptLoss].count(where: { $0 }) == 1 else {
+            throw CommandFailure(.usage, "give --lost or --accept-loss by itself.")
         }
         let mode: TableRecovery.Mode = lost ? .survey : gapsOnly ? .acceptGaps : .acceptAll
         let report: LossReport = try await cluster.withMembers(on: console, to: "look for lost data") {
-            try await LossReport(mode, rebuildsIndexes: rebuildIndexes, through: $0, on: console)
+            try await LossReport(mode, through: $0, on: console)
         }
         try console.write(cluster.json ? report.json : report.text)
         if let problem = report.problem { throw CommandFailure(.no, problem) }

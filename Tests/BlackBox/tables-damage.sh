@@ -39,7 +39,7 @@ create items
 for name in marked other; do put items "$name" "${name^^}$large"; done
 succeeds "$toystore" backup backup
 succeeds "$toystore" repair --lost
-prints 'repair --accept-loss --rebuild-indexes' "$toystore" repair --lost
+prints 'tables need toystore repair --accept-loss' "$toystore" repair --lost
 
 echo "a page of the only table"
 damage 'tables have lost data.*--replace'
@@ -72,7 +72,7 @@ prints MARKED0 get items marked
 prints '^\{\}$' get second marked
 eventually matches '"Count": ?1,' call Scan second '"IndexName": "keys"'
 prints 'restored with 1 item' "$toystore" restore partial --table second --as third
-prints 'All indexes.*transactions may be torn' "$toystore" repair --accept-loss --rebuild-indexes
+prints 'All indexes.*transactions may be torn' "$toystore" repair --accept-loss
 eventually matches '"Count": ?1,' call Scan second '"IndexName": "keys"'
 heals
 

@@ -45,7 +45,8 @@ says n2 'audit: login refused.*signature does not match the key shop' 5
 says n2 'audit: operation denied.*token:reader.*shop-carts' 5
 prints 'toystore_table_requests_total\{operation="PutItem",result="denied"\} [1-9]' \
     curl -s --cacert ca.pem --oauth2-bearer "$(<bearer)" "$AWS_ENDPOINT_URL_DYNAMODB/metrics"
-refused 6 'cannot rebuild the indexes' "$toystore" repair --rebuild-indexes --token-file blind --tls-ca ca.pem
+new_token everything --read-table '' --write-table '' --atomic-db={0..15}
+refused 6 'not an administrator' "$toystore" repair --lost --token-file everything --tls-ca ca.pem
 new_token unrelated --read-table other-
 names_carts() { curl -sf --cacert ca.pem --oauth2-bearer "$(<"$1")" "$AWS_ENDPOINT_URL_DYNAMODB/$2" | grep shop-carts; }
 for route in metrics v1/cluster; do

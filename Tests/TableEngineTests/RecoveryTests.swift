@@ -37,6 +37,24 @@ import Testing
         #expect(try shop.table().building.isEmpty && shop.census() == [.item: 2, .expiry: 1])
     }
 
+    @Test(arguments: [[TableGroup.shard(0)], [.catalogue], [.catalogue, .shard(0)]])
+    func `the indexes are whole after a loss without gaps, whatever a node has cached`(behind: [TableGroup]) throws {
+        shop.write([put("p=a c=red")])
+        let earlier = shop.tables.groups
+        for indexes in [[], [Shop.index], []] {
+            _ = try shop.tables.perform(.change { $0.schema.indexes = indexes }, at: 1).get()
+        }
+        #expect(shop.write([put("p=a c=blue")], at: 1) == "written")
+        for group in behind { shop.tables.groups[group.name] = earlier[group.name] }
+        try recover(.shard(0), .search(from: ByteBuffer(), .all))
+        try recover(.catalogue, .rebuildIndexes)
+        #expect(try version(of: .shard(0)) == version(of: .catalogue))
+        shop.tables.wait(.seconds(5))
+        #expect(shop.write([put("p=b c=red")], at: 1) == "written")
+        #expect(try shop.table().building.isEmpty)
+        #expect(try shop.census()[.item] == (behind.contains(.catalogue) ? 4 : 2))
+    }
+
     @Test func `a shard does not go back once it may have entries of the new indexes`() throws {
         try keepState(of: .shard(0))
         try shop.run { try $0.raiseVersion(to: 3) }

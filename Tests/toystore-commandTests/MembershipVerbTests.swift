@@ -239,7 +239,7 @@ import WireFormat
         }) { node in
             let shown = await node.toystore("remove", "bo")
             #expect(shown.status == .success)
-            #expect(shown.complaint.contains("--rebuild-indexes") == (down.count == 2))
+            #expect(shown.complaint.contains("repair --accept-loss") == (down.count == 2))
         }
     }
 

@@ -13,6 +13,8 @@ struct Mend: Step {
 
     static let kind: StepKind = .mend
     static let isRead: Bool = false
+    /// The versions that a catalogue skips, because a node's cache can have some that all groups have lost.
+    private static let lostVersions: Int = 1 << 20
 
     let loss: Loss
     /// For a shard, the version with the new indexes. For the catalogue, the latest version of any shard.
@@ -31,7 +33,7 @@ struct Mend: Step {
         let context = try StepContext(before.rows, at: before.time, limits: before.limits)
         let generation = try lastGeneration(in: context.rows)
         try context.changeState { state in
-            state.version = max(state.version, before.state.version, version) + (isOfCatalogue ? 1 : 0)
+            state.version = max(state.version, before.state.version, version) + (isOfCatalogue ? Self.lostVersions : 0)
             state.generation = max(state.generation, generation)
         }
         if isOfCatalogue, case .earlierState = loss {

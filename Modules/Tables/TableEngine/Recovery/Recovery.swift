@@ -16,7 +16,9 @@ struct Recovery {
                 dropOrphans { next($0.map { _ in report }) }
             }
         case .rebuildIndexes:
-            admit([.all], with: .all) { next($0.map { RecoveryReport(tables: $0.tables, isAccepted: true) }) }
+            mendCatalogue(.gaps([])) { result in
+                if result.value(else: next) != nil { mendShards(then: next) }
+            }
         }
     }
 
@@ -85,6 +87,20 @@ struct Recovery {
             guard result.value(else: next) != nil else { return }
             calls.send(Mend(loss: loss, version: calls.latestVersion, isOfCatalogue: true), to: .catalogue) {
                 next($0.map { _ in RecoveryReport(isAccepted: true) })
+            }
+        }
+    }
+
+    /// Replaces all indexes, and gives each shard their version.
+    private func mendShards(then next: @escaping Completion<RecoveryReport>) {
+        admit([.all], with: .all) { result in
+            guard let admission = result.value(else: next) else { return }
+            guard let version = admission.version else { return next(.failure(.malformed)) }
+            gatherAll(Array(0..<calls.limits.shardCount)) { (shard, mended: @escaping Completion<Bool>) in
+                calls.send(
+                    Mend(loss: .gaps([]), version: version, isOfCatalogue: false), to: .shard(shard), then: mended)
+            } then: { (result: Result<[Bool], Setback>) in
+                next(result.map { _ in RecoveryReport(tables: admission.tables, isAccepted: true) })
             }
         }
     }

@@ -16,7 +16,8 @@ package struct RecoveryRequest: Sendable {
         case search(from: ByteBuffer, Consent)
         /// Replaces all rows by an earlier state, with which a draft of the group was filled.
         case goBack(draft: UInt64)
-        /// Builds the indexes of all tables again, after a loss that has left no gap.
+        /// Ends a recovery, once all gaps are closed. Any group may have gone back without one, so each gets a new ID
+        /// and a new fence, and each table new indexes.
         case rebuildIndexes
     }
 
