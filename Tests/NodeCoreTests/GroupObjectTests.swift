@@ -239,14 +239,17 @@ import WireFormat
         #expect(cluster.script.nodes[2].reader.damagedRecords == 0)
     }
 
-    @Test func `a store that gives up its damaged pages keeps a damaged head`() throws {
+    @Test(arguments: [false, true])
+    func `a store that gives up its damaged pages keeps a damaged head`(areKeysDamaged: Bool) throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(1)
         try fill(cluster, pages: 3)
         try cluster.stop(0)
         for key in [keys.head(of: group), keys.page(name(0), of: group)] {
             RecordDamage.flipValues(of: key, at: cluster.hosts[0])
+            if areKeysDamaged { RecordDamage.flip(byte: 0, from: key, at: cluster.hosts[0]) }
         }
         try cluster.start(0)
+        if areKeysDamaged { cluster.script.nodes[0].store.noteHeads([keys.head(of: group)]) }
         cluster.run(.seconds(5))
         #expect(try call(.readPage(name(0), isFromAll: false), in: cluster) != .read(bytes(10)))
         cluster.run(.seconds(30))

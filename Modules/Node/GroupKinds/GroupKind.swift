@@ -1,4 +1,5 @@
 import RedisCommands
+import RowGroups
 import StateMachines
 import TableEngine
 
@@ -8,6 +9,7 @@ package enum GroupKind: Hashable, Sendable {
     case tables(TableGroup)
 
     package static let all: [GroupKind] = DatabaseStep.databases.map(database) + TableLimits().groups.map(tables)
+    package static let headKeys: [ByteBuffer] = all.map { GroupKeys.standard.head(of: $0.name) }
     private static let byName: [ByteBuffer: GroupKind] = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
     package init?(name: ByteBuffer) {

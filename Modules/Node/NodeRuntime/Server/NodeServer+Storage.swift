@@ -1,4 +1,5 @@
 import Causality
+import GroupKinds
 import NodeCore
 import NodeGate
 import PosixDisk
@@ -42,6 +43,7 @@ extension NodeServer {
                     hasLostData: engine.lossSequence > 0, nanoseconds: began.nanoseconds(to: Clock.now()))
                 observers.observe(.start(.opened(opened)))
             }
+            store.noteHeads(GroupKind.headKeys)
             try handleLoss(of: store, isAccepted: configuration.acceptsLoss, observers)
             let inventory = try StoreInventory.of(store, in: home)
             var policy = MaintenancePolicy()

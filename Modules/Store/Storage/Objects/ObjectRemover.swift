@@ -7,6 +7,8 @@ struct ObjectRemover {
     let reader: ObjectReader
     /// See ``ObjectStore/willRemove``.
     var willRemove: ((_ key: ByteBuffer, Object, ObjectStore.Removal) -> Void)?
+    /// The tokens by which a head is known if its key cannot be read. Never iterated.
+    var headTokens: Set<UInt64> = []
 
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
     func dropIfUnchanged(token: UInt64, hash: UInt64, in batch: inout Batch) throws(StorageFailure) {
@@ -36,14 +38,14 @@ struct ObjectRemover {
     /// Drops the damaged pages that the copies of the other holders have not replaced. If those have discarded a page,
     /// nothing else ever would. A damaged head stays, because it shows that its group is not empty.
     func dropUnrestoredPages(in batch: inout Batch) {
-        for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] {
+        for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] where !headTokens.contains(token) {
             let entries = reader.entries(of: token)
             // A bad sector may have become readable again.
             guard entries.count == 1, let records = try? reader.engine.read(entries, in: .objects), records[0] == nil
             else { continue }
             let key: ByteBuffer? = reader.key(of: entries[0])
             if let key, !ClosedKeys.isPage(key) { continue }
-            // Without its key, it may have been a head with a vote.
+            // Without its key, it may have been the head of an unknown group, with a vote.
             if key == nil { reader.countForgetting() }
             batch.drop(unreadable: entries[0])
         }

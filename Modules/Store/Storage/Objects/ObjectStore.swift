@@ -1,4 +1,5 @@
 public import Causality
+import Hashing
 public import Ring
 public import StateMachines
 import Synchronization
@@ -450,6 +451,11 @@ public final class ObjectStore {
         if !reader.isComplete { reader.countForgetting() }
         try engine.forgetLoss()
         remover.dropUnrestoredPages(in: &batch)
+    }
+
+    /// Names the heads of groups, so that ``forgetLoss()`` takes none for a page if its key is damaged too.
+    package func noteHeads(_ keys: [ByteBuffer]) {
+        remover.headTokens = Set(keys.map { tokenSpace.token(of: $0).value })
     }
 
     /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could

@@ -68,12 +68,17 @@ struct RecordDamage {
 
     /// Flips a bit in the value of each record with a key.
     static func flipValues(of key: ByteBuffer, at host: SimulatedHost) {
+        flip(byte: key.readableBytes + 4, from: key, at: host)
+    }
+
+    /// Flips a bit in each record with a key, at a distance from the key's start.
+    static func flip(byte distance: Int, from key: ByteBuffer, at host: SimulatedHost) {
         let directory = SimulatedHost.directory + "/store"
         for name in (try? host.fileSystem.list(directory)) ?? [] where name.hasSuffix(".log") {
             let path = directory + "/" + name
             let bytes = Array((host.fileSystem.contents(of: path) ?? ByteBuffer()).readableBytesView)
             for offset in offsets(of: Array(key.readableBytesView), in: bytes) {
-                host.fileSystem.flipBits(1, in: path, at: offset + key.readableBytes + 4)
+                host.fileSystem.flipBits(1, in: path, at: offset + distance)
             }
         }
     }

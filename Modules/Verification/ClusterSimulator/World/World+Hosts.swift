@@ -1,6 +1,7 @@
 import AntiEntropy
 import Causality
 import Gossip
+import GroupKinds
 import Histories
 import NodeCore
 import Reaping
@@ -163,6 +164,7 @@ extension World {
         if let groups, let node = host.node, !host.isEarlierRelease {
             node.groups = HostedGroups(in: node, groups, seed: generator.next())
         }
+        host.node?.store.noteHeads(GroupKind.headKeys)
         host.node?.store.willRemove = { [unowned self, unowned host] in evidence.removals.append((host, $0, $1, $2)) }
         host.hasLackedRecords = host.hasLackedRecords || host.node?.reader.mayLackRecords == true
         host.failure = engine.statistics.isReadOnly ? .readOnly : nil
