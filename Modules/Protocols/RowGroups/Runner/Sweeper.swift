@@ -22,6 +22,14 @@ struct Sweeper {
         case deleting
     }
 
+    private enum Health {
+        case sound
+        /// Something has failed since the last full sweep began.
+        case failed
+        /// The last full sweep makes up for a failure.
+        case repeating
+    }
+
     /// The most names that wait for their deletion, and that one round of a full sweep judges.
     private static let nameLimit: Int = 1 << 17
 
@@ -38,10 +46,8 @@ struct Sweeper {
     private var doomed: [PageName] = []
     private var calls: [UInt64: Call] = [:]
     private var isReading: Bool = false
-    /// Whether anything has failed since the last full sweep began, and whether that sweep makes up for a failure.
-    private var hasFailed: Bool = false
-    private var isRepeating: Bool = false
-    /// Why such a sweep has failed too, until one has ended without a failure.
+    private var health: Health = .sound
+    /// Why a repeated sweep has failed too, until one has ended without a failure.
     private(set) var setback: GroupFailure?
 
     var isIdle: Bool { calls.isEmpty && !needsSwap && firstCursor == 0 }
@@ -55,8 +61,8 @@ struct Sweeper {
     mutating func tick() { overdueTicks? += 1 }
 
     mutating func note(_ failure: GroupFailure) {
-        hasFailed = true
-        if isRepeating { setback = failure }
+        if health == .repeating { setback = failure }
+        health = .failed
     }
 
     /// Gives up the current round of a full sweep, for a later one.
@@ -120,8 +126,8 @@ struct Sweeper {
         while calls.count < GroupLimits.pagesInFlight, let name = doomed.popLast() {
             calls[context.call(.deletePage(name))] = .deleting
         }
-        if case .none = sweep, calls.isEmpty, !hasFailed {
-            isRepeating = false
+        if case .none = sweep, calls.isEmpty, health != .failed {
+            health = .sound
             setback = nil
         }
     }
@@ -147,7 +153,7 @@ struct Sweeper {
                 read(.readPage(top.name, isFromAll: false), for: .opening(top, pinned: pinned), &context)
             } else if let ticks = overdueTicks, ticks >= context.limits.sweepTicks {
                 (sweep, overdueTicks) = (.listing, nil)
-                isRepeating = exchange(&hasFailed, with: false)
+                health = health == .failed ? .repeating : .sound
                 beginRead(&context)
             }
         }
