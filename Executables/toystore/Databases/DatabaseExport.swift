@@ -1,3 +1,4 @@
+import Glibc
 import RedisCommands
 import StateMachines
 
@@ -10,9 +11,22 @@ struct DatabaseExport {
     func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws
         -> (count: Int, gaps: [String])
     {
-        // It looks first, because the beginning of a value cannot be taken back from a pipe.
-        let isDamaged = try await database.isDamaged()
-        return try await database.withCopy(isDamaged ? .pinRest : .pin) { pin, total in
+        guard kind == .file else {
+            // It looks first, because the beginning of a value cannot be taken back from a pipe.
+            return try await write(to: path, kind, isDamaged: database.isDamaged(), on: console)
+        }
+        do {
+            return try await write(to: path, kind, isDamaged: false, on: console)
+        } catch let failure as CommandFailure where failure.isLoss {
+            return try await write(to: path, kind, isDamaged: true, on: console)
+        }
+    }
+
+    /// Makes one attempt. If that meets an unexpected loss, it removes the file that it has created.
+    private func write(to path: String, _ kind: ExportTarget.Kind, isDamaged: Bool, on console: Console) async throws
+        -> (count: Int, gaps: [String])
+    {
+        try await database.withCopy(isDamaged ? .pinRest : .pin) { pin, total in
             let target: ExportTarget = try ExportTarget(path, kind, resuming: false, on: console)
             let advice: String = "The export is incomplete: remove it, and begin again."
             console.ifInterrupted(say: advice)
@@ -43,6 +57,9 @@ struct DatabaseExport {
                 }
                 try target.write(DatabaseExportLine.end(.init(lines: lines)).text)
                 try target.finish()
+            } catch let failure as CommandFailure where failure.isLoss && kind == .file && !isDamaged {
+                unlink(path)
+                throw failure
             } catch {
                 throw CommandFailure(error, to: "export \(database.name)").adding(advice)
             }
