@@ -63,8 +63,7 @@ public final class ObjectStore {
     private var discarder: PageDiscarder = PageDiscarder()
     private var hints: HintLedger
     private var generation: StoreGeneration
-    /// The last record of a probe. With it, the next probe does not have to read from a disk that may fail.
-    private var probeSequence: UInt64?
+    private var diskProbe: DiskProbe = DiskProbe()
 
     /// Opens the store of a node, on an open engine and with the identity of its data directory.
     ///
@@ -383,21 +382,7 @@ public final class ObjectStore {
     /// Writes a record without a meaning, as large as the largest failed batch, and drops it, to find out whether the
     /// disk accepts writes again. Does not change the batch.
     public func probe() throws(StorageFailure) {
-        let (key, byteCount) = (ByteBuffer(string: "probe"), gate.failure?.byteCount ?? 0)
-        var probe = WriteBatch()
-        probe.put(
-            .meta, token: 0, key: key, value: ByteBuffer(repeating: 0, count: byteCount), hash: 0,
-            replacing: probeSequence)
-        probe.drop(.meta, token: 0, key: key, replacing: probeSequence)
-        // If there is only space for deletes, the store can continue with these.
-        probe.use = .delete
-        do {
-            probeSequence = try engine.append(probe, durability: configuration.durability) + 1
-            gate.stored(byteCount: byteCount)
-        } catch {
-            gate.failed(error, byteCount: byteCount)
-            throw error
-        }
+        try diskProbe.run(on: engine, durability: configuration.durability, for: &gate)
     }
 
     /// Checks whether the disk has space for clients' writes again, even if there are none at the moment.
