@@ -65,6 +65,7 @@ done
 damage 'tables have lost data'
 refused 3 ' --partial' "$toystore" backup partial
 prints 'only what was left of table second' "$toystore" backup partial --partial
+refused 3 'is kept.*table items' "$toystore" backup backup --partial
 refused 3 'add --accept-loss' "$toystore" restore backup --table items --replace
 prints 'no owner has' get second marked
 prints 'Transactions may be torn' "$toystore" restore backup --table items --replace --accept-loss
@@ -80,6 +81,7 @@ echo "the catalogue, and a page"
 create MARKED
 damage 'tables have lost data'
 prints 'no owner has.*--accept-loss' call DeleteTable second
+refused 3 'is kept.*table second' "$toystore" backup partial --partial
 refused 2 'needs --accept-loss' "$toystore" repair --gaps-only
 prints 'the catalogue has given up' "$toystore" repair --accept-loss --gaps-only
 prints 'there are no tables' "$toystore" tables
@@ -96,6 +98,8 @@ prints '^\+OK \+OK$' ask 'SELECT 3' 'SET whole yes'
 succeeds "$toystore" backup backup
 damage 'database 1 has lost data'
 prints 'no owner has' ask 'SELECT 1' 'SET key other'
+refused 3 'is kept.*atomic database 3' "$toystore" backup backup --partial
+succeeds "$toystore" backup backup --verify
 prints '^\+OK \+OK :0$' ask 'SELECT 1' FLUSHDB DBSIZE
 succeeds "$toystore" restore backup --atomic-db 2 --replace
 prints MARKED ask 'SELECT 2' 'GET key'

@@ -68,11 +68,13 @@ struct BackupRun: Sendable {
                     copiedBytes[copy.member] = copy.copiedByteCount
                 }
             case .commit(var manifest):
-                directory.removeChunkedFiles(except: try directory.manifest()?.chunkedFiles ?? [])
+                let earlier = try directory.manifest()
+                directory.removeChunkedFiles(except: earlier?.chunkedFiles ?? [])
                 try await databases.add(to: &manifest, on: console)
                 try await tables.add(to: &manifest, on: console)
                 // The members whose requests were cancelled look like failed ones, which --partial would accept.
                 try Task.checkCancellation()
+                if let earlier { try check(manifest, mayReplace: earlier) }
                 try directory.commit(manifest)
                 var report = BackupReport(manifest, problems: session.problems, copiedBytes: copiedBytes)
                 report.snapshotSeconds = snapshotTime / .seconds(1)
@@ -81,6 +83,21 @@ struct BackupRun: Sendable {
                 throw failure(shortfall)
             }
         }
+    }
+
+    /// Throws if a partial backup would destroy what may be the last copy of a table or a database.
+    private func check(_ manifest: BackupManifest, mayReplace earlier: BackupManifest) throws(CommandFailure) {
+        let omitted = manifest.tables.omitted
+        let tables = omitted.contains(BackedUpTables.all) ? earlier.tables.files.map(\.table) : omitted
+        let parts = BackupPart.all(in: earlier).filter {
+            $0.isAmong(databases: manifest.omittedDatabases, tables: tables)
+        }
+        guard !parts.isEmpty else { return }
+        directory.removeChunkedFiles(except: earlier.chunkedFiles)
+        throw CommandFailure(
+            .cannotServe,
+            "the earlier backup in the directory is kept, because it has what cannot be copied whole now: "
+                + "\(parts.map(\.title).joined(separator: ", ")). Make the partial backup in a new directory.")
     }
 
     private func checkFiles(of copies: [SnapshotCopy], on console: Console) async throws -> [SnapshotCopy] {

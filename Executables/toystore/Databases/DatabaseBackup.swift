@@ -29,8 +29,8 @@ struct DatabaseBackup {
                 try Task.checkCancellation()
                 guard isPartial else {
                     throw failure.adding(
-                        "The keys of an earlier backup in the directory are unchanged. --partial saves what can be read."
-                    )
+                        "The keys of an earlier backup in the directory are unchanged. "
+                            + "In a new one, --partial saves what can be read.")
                 }
                 console.remark("toystore: \(failure.message)\n")
                 manifest.omittedDatabases.append(number)

@@ -38,7 +38,8 @@ struct TableBackup {
         guard !(error is BackupFailure) else { throw error }
         let failure: CommandFailure = CommandFailure(error, to: purpose)
         guard isPartial else {
-            throw failure.adding("An earlier backup in the directory is unchanged. --partial saves what can be read.")
+            throw failure.adding(
+                "An earlier backup in the directory is unchanged. In a new one, --partial saves what can be read.")
         }
         console.remark(failure.line)
     }
