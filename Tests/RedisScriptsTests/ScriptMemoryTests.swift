@@ -36,4 +36,11 @@ import Testing
         #expect(await begin("local t = {} for i = 1, 1e3 do t[i] = ('x'):rep(1e6) .. i end").value == nil)
         #expect(await begin("return #('x'):rep(9e6)").value == .integer(9_000_000))
     }
+
+    @Test(arguments: [512 << 20, 1 << 30, 4 << 30, 8 << 30])
+    func `the largest script of a database leaves room for another`(nodeBytes: Int) {
+        let limits = DatabaseLimits(valueBytes: 1 << 20, time: .seconds(1))
+        let claim = 4 * limits.raised(valueBytes: nil, time: .seconds(1), memory: nodeBytes).stepBytes
+        #expect(ScriptMemory.limitForDatabases(within: nodeBytes) / claim == 2)
+    }
 }

@@ -38,6 +38,11 @@ package final class ScriptMemory: Sendable {
         state.withLock { $0.limit = byteCount }
     }
 
+    /// Returns the limit for a node's memory. From 512 MiB on, two scripts fit, so a long one delays no other database.
+    package static func limitForDatabases(within memory: Int) -> Int {
+        max(memory / 8, min(memory, 4 << 30) / 32 * 9)
+    }
+
     /// Blocks the thread until the bytes are free, and those who came earlier have theirs.
     func take(_ byteCount: Int) {
         let turn: DispatchSemaphore? = state.withLock { state in

@@ -73,8 +73,10 @@ final class StorageRunner: Sendable {
         let interpreter: ProgramInterpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit))
         // The write thread runs only quick scripts, and must not wait for others.
         work.interpreter = outputs.limiting(RedisInterpreter.limited(to: scriptTimeLimit, sharing: ScriptMemory()))
-        if let limit = memory?.limit { ScriptMemory.shared.limit(to: limit.bufferBytes) }
-        if let limit = memory?.limit { ScriptMemory.databases.limit(to: limit.byteCount / 8) }
+        if let limit = memory?.limit {
+            ScriptMemory.shared.limit(to: limit.bufferBytes)
+            ScriptMemory.databases.limit(to: ScriptMemory.limitForDatabases(within: limit.byteCount))
+        }
         programs = ProgramThreads(interpreter, time: time, memoryLimit: memory?.limit?.byteCount)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
         queue = Mutex(Queue(work: work))
