@@ -38,7 +38,9 @@ import Testing
         #expect(database.perform(.transaction(calls, watching: [], stamps: [])) == .array([.integer(1)]))
     }
 
-    @Test func `under a lower limit, a value can be moved and restored, but cannot grow`() {
+    @Test(arguments: [1001, 3000, 100_000])
+    func `under a lower limit, a value can be moved and restored, but cannot grow`(size: Int) {
+        let job = ByteBuffer(repeating: 1, count: size)
         for command in ["SET string", "RPUSH list", "SADD set"] { database.run(arguments(command) + [job]) }
         database.limits = limits(valueBytes: 1000)
         #expect(database.run(arguments("RPOPLPUSH list taken")) == .bulk(job))

@@ -20,8 +20,8 @@ final class RowAccess {
     var heldBytes: Int = 0
     var conduct: StepConduct = StepConduct()
     private var work: Int = 0
-    /// The size of the largest value that the step has read from several rows, or restores. No limit may keep a step
-    /// from returning or moving it.
+    /// The size of the largest value that the step has read or restores. No limit may keep a step from returning or
+    /// moving it.
     private var storedBytes: Int = 0
     var isInTransaction: Bool = false
 

@@ -148,6 +148,8 @@ struct Section {
 
     // MARK: Large values
 
+    private var isOfContents: Bool { prefix.readableBytesView.first == RowAccess.Area.contents.rawValue }
+
     var overflow: Section { access[.overflow][prefix] }
 
     func key(ofPart part: UInt16, of key: ByteBuffer) -> ByteBuffer {
@@ -155,7 +157,12 @@ struct Section {
     }
 
     private func whole(_ first: ByteBuffer, of key: ByteBuffer) throws(GroupFailure) -> ByteBuffer {
-        guard first.readableBytes == Self.partBytes else { return first }
+        guard first.readableBytes == Self.partBytes else {
+            // A short member is in its row's key.
+            let byteCount = max(first.readableBytes, key.readableBytes)
+            if byteCount > access.limits.valueBytes, isOfContents { access.noteStored(byteCount) }
+            return first
+        }
         var value: ByteBuffer = first
         for part in UInt16.min... {
             try access.spend(Self.nearRows)

@@ -120,7 +120,9 @@ final class StoredValue: KeyValue {
 
     func string() throws -> ByteBuffer? {
         try check(.string)
-        return record?.number ?? 0 == 0 ? record?.state : try contents.value(for: ByteBuffer())
+        guard let record else { return nil }
+        database.access.noteStored(record.state.readableBytes)
+        return record.number == 0 ? record.state : try contents.value(for: ByteBuffer())
     }
 
     func store(_ string: ByteBuffer) throws {
