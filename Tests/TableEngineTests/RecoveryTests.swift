@@ -89,6 +89,7 @@ import Testing
         #expect(try admits(RowKeys.all(.item, in: 7), .tables([])))
         #expect(try !admits(items, .tables(["u"])))
         #expect(try !admits(RowKeys.all(.record), .tables([])))
+        #expect(try !admits(RowKeys.all(.receipt), .tables([])))
         #expect(try admits(items, .tables(["t"])))
     }
 

@@ -53,11 +53,11 @@ struct AdmitLoss: Step {
         }
     }
 
-    /// A lost record may be that of any table's transaction.
+    /// A lost record or receipt may be that of any table's write.
     private func affects(_ table: Table) -> Bool {
         let rows: [KeyRange] = table.spaces.flatMap { [RowKeys.all(.item, in: $0), RowKeys.all(.expiry, in: $0)] }
         let intents: [KeyRange] = rows.map { Intents.keys(on: $0) }
-        let needed: [KeyRange] = rows + intents + [RowKeys.all(.record)]
+        let needed: [KeyRange] = rows + intents + [RowKeys.all(.record), RowKeys.all(.receipt)]
         return !table.isDeleting && needed.contains { own in ranges.contains { $0.overlap(with: own) != nil } }
     }
 }
