@@ -293,6 +293,7 @@ public final class Simulation {
                 { DamageDrill(seed: seed, tracer: tracer).run() }
             ),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
+            ("a sick member", options.hasGroups, { SickMemberDrill(seed: seed).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),
             ("the last disk", groups != nil, { LastDiskDrill(seed: seed).run() }),
