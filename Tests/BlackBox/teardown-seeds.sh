@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: optimized
-# Seven minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
+# Nine minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 source tools/lib/builds.sh
@@ -20,3 +20,9 @@ passes_with 2 --workload jobs --workload transfers --nemeses kill,join
 passes_with 9 --workload jobs --workload transfers
 passes_with 2 --workload table-transfers --workload table-counter --nemeses kill,join
 passes_with 9 --workload table-transfers --workload table-counter
+
+# This seed begins with a disk that hangs for 10 s. Among other classes, its node could be down at that moment.
+for workload in jobs table-transfers; do
+    passes_with 123 --workload "$workload" --nemeses pause
+    grep -q 'the disk hangs' "$folder/progress.log" || fail "no disk has hung under $workload" "$folder/progress.log"
+done
