@@ -11,7 +11,7 @@ package final class IdealTables {
     /// The limits within which new groups store their pages, if they do.
     var storage: GroupLimits?
     /// Sees each program, and may return an outcome in place of its run.
-    var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
+    package var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
     /// The table of each collision.
     package private(set) var collisions: [String] = []
     /// The failures of the last round of visits.

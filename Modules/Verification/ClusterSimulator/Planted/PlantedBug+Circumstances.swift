@@ -1,11 +1,10 @@
 import PlantedBugs
 
 extension PlantedBug {
-    /// The faults, the number of nodes and the duration that provoke a bug.
+    /// The faults and the duration that provoke a bug.
     package struct Circumstances: Sendable {
         /// The classes of faults that are on. All others are off.
         package var faults: [FaultKind]
-        package var nodes = 5
         package var seconds = 60
         package var isListing = false
         package var isAtomic = false
@@ -13,11 +12,10 @@ extension PlantedBug {
         package var hasGroups: Bool = false
 
         package init(
-            faults: [FaultKind], nodes: Int = 5, seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false,
+            faults: [FaultKind], seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false,
             hasFeeds: Bool = false, hasGroups: Bool = false
         ) {
             self.faults = faults
-            self.nodes = nodes
             self.seconds = seconds
             self.isListing = isListing
             self.isAtomic = isAtomic
@@ -33,11 +31,10 @@ extension PlantedBug {
         case .epochsAreNotReserved: Circumstances(faults: [.powerCut, .slowDisk])
         case .restoredNodeGoesOn: Circumstances(faults: [.restoredBackup, .clone])
         case .fallbackSaysAbsent, .anyHashMatches: Circumstances(faults: [.partition, .kill, .pause, .clogging])
-        case .readRepairMendsOne, .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
+        case .readRepairMendsItsCoordinatorOnly: Circumstances(faults: [.kill, .powerCut])
         case .checkpointCoversLaterWrites: Circumstances(faults: [.kill], seconds: 120)
         case .failedReadIsAbsence: Circumstances(faults: [.failedRead, .kill, .partition])
         case .failedDeliveryIsConfirmed: Circumstances(faults: [.failedSync, .diskError, .partition, .kill])
-        case .newerHintIsDropped: Circumstances(faults: [.failedSync, .lateControl], seconds: 300)
         case .valueIsNotChecked: Circumstances(faults: [.rot, .misdirectedWrite])
         case .lateWritesAreApplied: Circumstances(faults: [.slowDisk, .clogging, .longPause])
         case .staleCoordinatorIsTrusted: Circumstances(faults: [.kill, .powerCut])
@@ -49,10 +46,8 @@ extension PlantedBug {
             Circumstances(faults: [.failedRead, .weight, .partition, .lateControl, .stalledControl], seconds: 180)
         case .changedStrayIsDropped: Circumstances(faults: [.partition, .lateControl, .overload], seconds: 240)
         case .strayIsDroppedTooEarly: Circumstances(faults: [.weight, .join, .partition, .kill])
-        case .partitionIsClaimedTooEarly: Circumstances(faults: [.join, .partition, .kill])
         case .transferSkipsAKey: Circumstances(faults: [.join])
         case .bulkCopyHasReplacedRecords: Circumstances(faults: [.join, .weight], seconds: 120)
-        case .olderVersionCountsAsKnown: Circumstances(faults: [.join, .partition, .kill])
         case .offerDigestIsOnlyCounted: Circumstances(faults: [.weight, .join, .partition, .kill])
         case .ownWordUndoesOperators: Circumstances(faults: [.weight, .kill])
         case .lostAreNotLookedFor: Circumstances(faults: [.partition], seconds: 240)
@@ -62,9 +57,6 @@ extension PlantedBug {
         case .weightUndoesDeparture: Circumstances(faults: [.weight, .leave, .partition], seconds: 240)
         case .cancellationRevivesMember, .stopsBeforeOthersKnow: Circumstances(faults: [.leave])
         case .hintsWaitForRemovedMember: Circumstances(faults: [.removeDead, .partition])
-        case .cursorIsAheadOfDisk:
-            // With more nodes, the former owner soon delivers what is missing.
-            Circumstances(faults: [.join, .failedSync], nodes: 2)
         case .stalePlanIsApplied: Circumstances(faults: [.twoOperators, .weight])
         case .commitIgnoresRisks, .seatIsTakenByTwo, .concurrentLeavesAllApply: Circumstances(faults: [.twoOperators])
         case .earlierWriteConfirmsCommit: Circumstances(faults: [.twoOperators, .slowDisk])
@@ -105,6 +97,9 @@ extension PlantedBug {
         case .failedCommitKeepsEpochs: .failedCommit
         case .failedSyncIsRetried: .failedSync
         case .missedWriteLeavesNoHint: .missedWrite
+        case .newerHintIsDropped: .renewedHint
+        case .cursorIsAheadOfDisk, .partitionIsClaimedTooEarly, .olderVersionCountsAsKnown: .failedPull
+        case .readRepairMendsOne: .staleOwners
         case .stoppingNodeCoordinates: .orderlyStop
         case .farewellComesTooEarly: .hurriedStop
         case .ownersNeedNotHaveTheTombstone: .missedDelete
@@ -156,12 +151,13 @@ extension PlantedBug {
             .abortedAttemptCommits, .unknownPrepareIsRepeated, .attemptIsReused, .unknownCommitAborts,
             .readerIgnoresIntents, .absentRecordMeansOldRow, .itemsAreReadOnce, .absentItemIsUnchanged,
             .entriesFollowTheCommit, .entryRemovalWinsTie, .transactionLeavesEntries, .outdatedWriterPasses,
-            .newerWriterLeavesFence, .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
+            .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
             .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed,
             .expiryIgnoresItsRoom, .tableIsDroppedInOneStep, .failedVisitIsTheLast, .upkeepFailsSilently,
             .execIgnoresWatch, .followerRepeatsCommands:
             .tables
+        case .newerWriterLeavesFence: .lateFence
         case .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion: .loss
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:
@@ -174,9 +170,8 @@ extension PlantedBug {
     /// Whether the search for the bug takes dozens of runs. A wrong answer costs only time.
     package var isRare: Bool {
         switch self {
-        case .restoredNodeGoesOn, .readRepairMendsOne, .staleRingIsAccepted, .newerHintIsDropped,
-            .partitionIsClaimedTooEarly, .transferSkipsAKey, .lostAreNotLookedFor, .weightUndoesDeparture,
-            .cursorIsAheadOfDisk, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
+        case .restoredNodeGoesOn, .staleRingIsAccepted, .transferSkipsAKey, .lostAreNotLookedFor,
+            .weightUndoesDeparture, .commitIgnoresRisks, .forgettingVacatesSeats, .stopsBeforeOthersKnow,
             .largeDifferenceIsSkipped, .listingSkipsToTheLaterEnd, .absentWitnessVouches, .restartedReplicaIsTrusted,
             .ownClockDecidesWhatShrinks, .bulkCopyHasReplacedRecords, .listingTakesCursorLate:
             true
@@ -188,7 +183,6 @@ extension PlantedBug {
     package static func options(seed: UInt64, _ circumstances: Circumstances?) -> RunOptions {
         var options = RunOptions(seed: seed)
         guard let circumstances else { return options }
-        options.nodes = circumstances.nodes
         options.seconds = circumstances.seconds
         options.isListing = circumstances.isListing
         options.isAtomic = circumstances.isAtomic

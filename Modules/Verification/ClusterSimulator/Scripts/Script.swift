@@ -20,6 +20,12 @@ package enum Script: String, CaseIterable, Sendable {
     case failedSync
     /// An owner is down during a write, and nobody reads the key.
     case missedWrite
+    /// An owner misses another write while the hint for the first is being delivered (``HandoffScripts``).
+    case renewedHint
+    /// A new owner reads a stale holder first, and then its disk fails to store the other holder's copy.
+    case failedPull
+    /// A read finds two stale owners.
+    case staleOwners
     /// A write without a context reaches the replicas after later ones (``OvertakingScript``).
     case overtakenWrite
     /// A coordinator is stopped while the other nodes forward writes to it (``StopScript``).
@@ -94,6 +100,8 @@ package enum Script: String, CaseIterable, Sendable {
     case lastDisk
     /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
     case tables
+    /// Nodes with different schemas write an item before the fence of a new index arrives (``FenceScript``).
+    case lateFence
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
     case loss
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
@@ -114,6 +122,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .absence: AbsenceDrill(seed: seed).run()
         case .lastDisk: LastDiskDrill(seed: seed).run()
         case .tables: TableDrill(seed: seed).run()
+        case .lateFence: FenceScript().run()
         case .loss: LossDrill(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
@@ -137,6 +146,7 @@ package enum Script: String, CaseIterable, Sendable {
     private var nodeCount: Int {
         switch self {
         case .failedSync: 1
+        case .failedPull: 2
         case .stray, .movedPromise: 4
         case .clonedValue, .restoredPromise, .sparseRange: 5
         default: 3
@@ -152,6 +162,7 @@ package enum Script: String, CaseIterable, Sendable {
         if self == .clonedValue { options.reaping.generationTime = .seconds(1) }
         options.feeds.history = FeedScript.history
         if self == .overflowingJournals { options.feeds.journalByteCount = 256 }
+        if self == .failedPull { options.bulkBatches = 0 }
         return options
     }
 
@@ -163,6 +174,9 @@ package enum Script: String, CaseIterable, Sendable {
         case .failedCommit: try failCommit(of: writer)
         case .failedSync: try failSyncs(of: writer)
         case .missedWrite: try missWrite(of: writer)
+        case .renewedHint: try HandoffScripts(key: key).renewHint()
+        case .failedPull: try HandoffScripts(key: key).failPull()
+        case .staleOwners: try HandoffScripts(key: key).readStaleOwners()
         case .overtakenWrite: try OvertakingScript(key: key).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
@@ -189,7 +203,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .restoredFeed: try FeedScript(key: key).restoreAll()
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
-        case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .loss, .earlyExpiry, .cache:
+        case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
+            .earlyExpiry, .cache:
             break
         }
     }

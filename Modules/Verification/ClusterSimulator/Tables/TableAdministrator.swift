@@ -42,7 +42,7 @@ final class TableAdministrator {
         scheduleTurn()
     }
 
-    private static func index(_ number: Int) -> IndexSchema {
+    static func index(_ number: Int) -> IndexSchema {
         let key: KeySchema = KeySchema(
             partition: KeyAttribute("c", .number), sort: number % 2 == 1 ? KeyAttribute("w", .number) : nil)
         return IndexSchema(
