@@ -26,16 +26,18 @@ runs_jobs() {
     says rq "jobs.perform.'rq-$1'" 120
     eventually grep -qx "rq-$1" runs
 }
-waits() { resp "$atomic" 'INFO clients' | grep -q 'blocked_clients:1'; }
+waits() { resp "$atomic" 'INFO clients' | grep -q "blocked_clients:$1"; }
 
 resp "$atomic" 'BLPOP outage 0' >popped.log &
 started+=("$!")
-eventually waits
+eventually waits 1
 celery --app celery_jobs worker --concurrency 1 --loglevel info >celery.log 2>&1 &
 started+=("$!")
 rq worker --url "$REDIS_URL" >rq.log 2>&1 &
 started+=("$!")
 runs_jobs before
+# RQ's worker exits if it cannot record the end of a job, as it does without Redis.
+eventually waits 3
 
 kill_now "${pids[@]:2}"
 # Longer than the lease of a session.
