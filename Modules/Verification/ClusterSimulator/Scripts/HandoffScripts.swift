@@ -5,7 +5,6 @@ import NodeCore
 import Ring
 import StateMachines
 import Storage
-import Storage
 
 /// The scripts in which a write has only one way to an owner: a hint, a transfer, or the repair after a read.
 struct HandoffScripts {
@@ -25,15 +24,17 @@ struct HandoffScripts {
         cluster.run(for: 7000)
         holds.release(delivery)
         try wait(until: "the hints are gone") { cluster.nodes.allSatisfy { $0.reader.hintCount == 0 } }
-        try expectDelete(at: last, by: .hintsAreConfirmed)
+        try expectDelete(of: key, at: last, by: .hintsAreConfirmed)
     }
 
     func failPull() throws(Violation) {
-        try deleteAtFirstOwnerOnly()
-        let pull = holds.add([.pull], to: key.owners[0])
+        // Several keys, because the partition decides which holder is read first.
+        let keys = (0..<32).map { ScriptedKey("scripted \($0)", in: cluster) }.filter { $0.owners[0].index == 1 }
+        for key in keys { try deleteAtFirstOwnerOnly(key) }
+        let pull = holds.add([.pull], to: world.hosts[1])
         try cluster.starting { try world.add(joining: world.invitation(from: 0)) }
         let newcomer = world.hosts[2]
-        try wait(until: "the old value is pulled") { key.hasValue(at: newcomer) }
+        try wait(until: "an old value is pulled") { keys.contains { $0.hasValue(at: newcomer) } }
         // A claim that does not wait for the other holder is made meanwhile.
         cluster.run(for: 2000)
         newcomer.diskFaults.change { $0.failing = 1 }
@@ -41,18 +42,18 @@ struct HandoffScripts {
         cluster.run(for: 5000) { newcomer.diskFaults.change { $0.count > 0 } }
         newcomer.diskFaults.endAll()
         try wait(until: "the new owner is a holder") {
-            cluster.nodes[0].view.ring.replicas(of: key.partition).holderCount == 3
+            keys.allSatisfy { cluster.nodes[0].view.ring.replicas(of: $0.partition).holderCount == 3 }
         }
-        try expectDelete(at: newcomer, by: .newHoldersHaveAll)
+        for key in keys { try expectDelete(of: key, at: newcomer, by: .newHoldersHaveAll) }
     }
 
     func readStaleOwners() throws(Violation) {
-        try deleteAtFirstOwnerOnly()
+        try deleteAtFirstOwnerOnly(key)
         key.read(.all, at: key.owners[0], isSloppy: true)
-        for owner in key.owners { try expectDelete(at: owner, by: .ownersAlike) }
+        for owner in key.owners { try expectDelete(of: key, at: owner, by: .ownersAlike) }
     }
 
-    private func deleteAtFirstOwnerOnly() throws(Violation) {
+    private func deleteAtFirstOwnerOnly(_ key: ScriptedKey) throws(Violation) {
         try key.write(ScriptedKey.value)
         holds.add([.handover])
         let writes = holds.add([.store])
@@ -66,7 +67,7 @@ struct HandoffScripts {
         }
     }
 
-    private func expectDelete(at host: SimulatedHost, by rule: Invariant) throws(Violation) {
+    private func expectDelete(of key: ScriptedKey, at host: SimulatedHost, by rule: Invariant) throws(Violation) {
         guard key.isStored(at: host), !key.hasValue(at: host) else {
             throw Violation(rule, "host \(host.index) lacks an acknowledged delete")
         }
