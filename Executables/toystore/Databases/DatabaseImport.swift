@@ -18,10 +18,8 @@ final class DatabaseImport {
     /// Returns the number of keys.
     func run(replacing: Bool) async throws -> Int {
         defer { progress.clear() }
-        let keyCount: Int = replacing ? 0 : try await database.survey().keyCount
-        guard keyCount == 0,
-            try await database.install(replacing: replacing, fill)
-        else {
+        let keysInTheWay = replacing ? 0 : try await database.survey().keyCount
+        guard keysInTheWay == 0, try await database.install(replacing: replacing, fill) else {
             throw CommandFailure(
                 .usage, "nothing was imported, because \(database.name) has keys. --replace discards all of them.")
         }
