@@ -15,6 +15,7 @@ public struct StoreMaintenance {
     /// The groups whose kept states the last batch has given up.
     package private(set) var abandonedGroups: [String] = []
     private var throttle = CompactionThrottle()
+    private var unrestored: UnrestoredDamage = UnrestoredDamage()
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known. Compaction
     /// drops the bytes of these values.
     public var endedBy: UInt32 = 0 {
@@ -66,6 +67,9 @@ public struct StoreMaintenance {
         reportState(into: &observations)
     }
 
+    /// Notes that the copies of the other holders have been merged into all damaged partitions.
+    package mutating func repairEnded() { unrestored.repairEnded() }
+
     /// Performs the maintenance that cannot wait until the node is idle.
     public mutating func maintainBetweenWrites(at now: Instant, into observations: inout Effects<StoreObservation>) {
         checkpointIfDue(isIdle: false, at: now, into: &observations)
@@ -103,6 +107,8 @@ public struct StoreMaintenance {
     public mutating func tick(at now: Instant, into observations: inout Effects<StoreObservation>) {
         throttle.tick()
         keepers.tick()
+        let damage = unrestored.tick(in: store.reader)
+        if !damage.isEmpty { observations.emit(.damaged(damage)) }
         if let interval = policy.syncInterval, syncsAt <= now {
             // Ticks may come once per interval, each with its own delay. One that is a little early must still sync.
             syncsAt = now.advanced(by: interval / 2)
@@ -171,6 +177,7 @@ public struct StoreMaintenance {
         let damage = engine.takeDamage()
         guard !damage.isEmpty else { return }
         store.restoreGeneration(damagedIn: damage)
+        unrestored.note(damage)
         observations.emit(.damaged(damage))
     }
 

@@ -173,6 +173,7 @@ extension SingleThreadedNode {
             store.acceptWrites()
             acceptsWrites = true
         case .forgetLoss:
+            maintenance.repairEnded()
             // If this fails, the next start recovers all lost records again.
             _ = write(into: &effects) { () throws(StorageFailure) in try store.forgetLoss() }
             if !store.isBatchEmpty { submit(.commitOnly, .transfer(.inbound, .ignored)) }

@@ -58,13 +58,7 @@ extension ControlRunner {
                 }
             }
         case .forgetLoss:
-            storage.change { store, _ in
-                do throws(StorageFailure) {
-                    try store.forgetLoss()
-                } catch {
-                    self.observers.observe(.notWritten("\(error)"))
-                }
-            }
+            storage.endRepair()
         case .exchange(let exchange, let node):
             ask(.exchange(exchange), of: node, for: .exchange)
         case .reconnect(let node):

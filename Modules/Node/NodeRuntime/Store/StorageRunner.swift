@@ -219,6 +219,11 @@ final class StorageRunner: Sendable {
         }
     }
 
+    /// Tells the store that all records which it may have lost were restored, as far as other holders have them.
+    func endRepair() {
+        change { _, _ in self.writer.endRepair() }
+    }
+
     /// Sets the function that is called with damaged files, including those found since the start.
     func whenDamaged(_ body: @escaping @Sendable ([SegmentDamage]) -> Void) {
         change { _, _ in self.writer.whenDamaged(body) }

@@ -88,6 +88,15 @@ final class StorageWriter: @unchecked Sendable {
         report()
     }
 
+    func endRepair() {
+        maintenance.repairEnded()
+        do throws(StorageFailure) {
+            try store.forgetLoss()
+        } catch {
+            observers.observe(.notWritten("\(error)"))
+        }
+    }
+
     /// Sets the function that is called with damaged files, and calls it with those found earlier.
     func whenDamaged(_ body: @escaping @Sendable ([SegmentDamage]) -> Void) {
         damageHandler = body

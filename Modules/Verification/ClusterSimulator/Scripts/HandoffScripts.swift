@@ -53,6 +53,20 @@ struct HandoffScripts {
         for owner in key.owners { try expectDelete(of: key, at: owner, by: .ownersAlike) }
     }
 
+    func damageOnlyCopy() throws(Violation) {
+        let first = key.owners[0]
+        holds.add([.handover])
+        let writes = holds.add([.store])
+        try key.write(ScriptedKey.value, to: .one)
+        RecordDamage.flipValues(of: key.key, at: first)
+        let pulls = holds.add([.pull])
+        try wait(until: "the repair begins") { !key.hasValue(at: first) && !pulls.messages.isEmpty }
+        holds.release(pulls)
+        cluster.run(for: 5000)
+        holds.release(writes)
+        try wait(until: "the damaged copy is restored") { key.hasValue(at: first) }
+    }
+
     private func deleteAtFirstOwnerOnly(_ key: ScriptedKey) throws(Violation) {
         try key.write(ScriptedKey.value)
         holds.add([.handover])

@@ -26,6 +26,8 @@ package enum Script: String, CaseIterable, Sendable {
     case failedPull
     /// A read finds two stale owners.
     case staleOwners
+    /// The only copy of a write is damaged, and the other owners get theirs after its repair has ended.
+    case lateCopies
     /// A write without a context reaches the replicas after later ones (``OvertakingScript``).
     case overtakenWrite
     /// A coordinator is stopped while the other nodes forward writes to it (``StopScript``).
@@ -176,6 +178,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .missedWrite: try missWrite(of: writer)
         case .renewedHint: try HandoffScripts(key: key).renewHint()
         case .failedPull: try HandoffScripts(key: key).failPull()
+        case .lateCopies: try HandoffScripts(key: key).damageOnlyCopy()
         case .staleOwners: try HandoffScripts(key: key).readStaleOwners()
         case .overtakenWrite: try OvertakingScript(key: key).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
