@@ -145,7 +145,7 @@ inside env "${settings[@]}" PATH=/stand-in:/usr/local/bin:/usr/bin:/bin TOYSTORE
 # addresses HOST ADVERTISED ARGUMENT…: checks the addresses that the entry point chooses with these arguments.
 addresses() {
     inside "$entrypoint" --print-config "${@:3}" >"$folder/config.log" 2>&1
-    [[ $(head -n 2 "$folder/config.log" | xargs) == "host: $1 advertise: $2" ]] ||
+    [[ $(grep -E '^(host|advertise): ' "$folder/config.log" | xargs) == "host: $1 advertise: $2" ]] ||
         fail "with the arguments ${*:3}, the node does not listen on $1 and advertise $2" "$folder/config.log"
 }
 addresses :: ::1 --host ::
