@@ -4,11 +4,13 @@ import Testing
 @testable import RowGroups
 
 @Suite struct TreeTests {
-    @Test(arguments: 1...6 as ClosedRange<UInt64>)
+    @Test(arguments: 1...10 as ClosedRange<UInt64>)
     func `random changes give the rows of a dictionary, in pages within their limits`(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         let tree = try StoredTree()
         (tree.limits.fanout, tree.limits.pageBytes) = (3 + Int(seed % 3), 64 << (seed % 2))
+        // Only a head that is smaller than a page leads to a stack.
+        if seed > 6 { tree.limits.headBytes = 16 }
         var model: [[UInt8]: ByteBuffer] = [:]
         // Keys are often prefixes of each other, and one is empty.
         func anyKey() -> [UInt8] { (0..<generator.below(6)).map { _ in [0, 1, 128, 255][Int(generator.below(4))] } }
@@ -39,7 +41,7 @@ import Testing
                         model[key] = nil
                     }
                 default:
-                    for _ in 0..<generator.below(40) {
+                    for _ in 0..<generator.below(seed > 6 && step % 8 > 0 ? 5 : 40) {
                         let key = anyKey()
                         let value = ByteBuffer(
                             repeating: UInt8(step), count: generator.chance(1, in: 40) ? 300 : step % 9)
@@ -128,6 +130,50 @@ import Testing
         for _ in 0..<4000 { try tree.run { try $0.set(key(Int(generator.below(8000))), to: bytes("9876543210")) } }
         #expect(tree.head.trees.root.height >= 5)
         #expect(tree.bytesWritten / 4000 < tree.limits.pageBytes)
+    }
+
+    @Test func `a stack saves a fifth of the bytes of random writes`() throws {
+        let written = try [0, 7].map { stackPages in
+            let tree = try StoredTree(rows: 1000)
+            tree.limits.headBytes = 64
+            tree.limits.stackPages = stackPages
+            var generator = SeededGenerator(seed: 1)
+            for _ in 0..<1000 { try tree.run { try $0.set(key(Int(generator.below(1000))), to: bytes("9876543210")) } }
+            return tree.bytesWritten
+        }
+        #expect(written[1] < written[0] * 4 / 5)
+    }
+
+    @Test(arguments: [(1000, 3, 3), (1000, 20, 6), (36, 20, 2)])
+    func `a stack ends at its number of pages, at the size of a page, or at a quarter of the rows`(
+        rows: Int, stackPages: Int, expected: Int
+    ) throws {
+        let tree = try StoredTree(rows: rows)
+        tree.limits.headBytes = 64
+        tree.limits.stackPages = stackPages
+        var depths: Set<Int> = []
+        for number in 0..<32 {
+            try tree.run { try $0.set(key(0), to: ByteBuffer(repeating: UInt8(number), count: 70)) }
+            let path = sequence(first: tree.head.trees.root) { try? $0.children.first.map(tree.reader.page) }
+            depths.insert(Array(path).prefix { $0.children.count == 1 }.count - 1)
+        }
+        #expect(depths == Set(0...expected))
+    }
+
+    /// Release 0.5 makes no stack, and edits trees in this way.
+    @Test func `a runner without stacks takes over a tree that has one`() throws {
+        let tree = try StoredTree(rows: 1000)
+        let value = ByteBuffer(repeating: 1, count: 130)
+        for number in 0..<60 {
+            tree.limits.stackPages = number % 3 == 2 ? 0 : 7
+            try tree.run { try $0.set(key(number * 16), to: value) }
+            try #require(try checkPages(below: tree.head.trees.root, within: .all, of: tree) == tree.pages.count)
+        }
+        #expect(try tree.reader.page(of: tree.head.trees.root.children[0]).children.count > 1)
+        try tree.run { rows in
+            let changed = try rows.rows(in: .all, limit: .max).filter { $0.value == value }
+            #expect(changed.map(\.key) == (0..<60).map { key($0 * 16) })
+        }
     }
 
     @Test func `the removal of a range reads only the pages near its ends, and frees the others`() throws {
@@ -234,6 +280,7 @@ import Testing
 
     @Test func `the pages that a program rewrites take its room`() throws {
         let tree = try StoredTree()
+        tree.limits.stackPages = 0
         try tree.run { try $0.set(key(0), to: ByteBuffer(repeating: 1, count: 2000)) }
         tree.limits.programBytes = 16_000
         try tree.run { rows in
@@ -256,6 +303,7 @@ import Testing
 
     @Test func `removals move down once they hide a quarter of a child`() throws {
         let tree = try StoredTree()
+        tree.limits.stackPages = 0
         for size in [300, 2000] { try tree.run { try $0.set(key(size), to: ByteBuffer(repeating: 1, count: size)) } }
         try tree.run { try $0.remove(key(300)) }
         #expect(tree.storedBytes < 2300)

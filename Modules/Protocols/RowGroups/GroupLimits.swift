@@ -22,6 +22,8 @@ package struct GroupLimits: Sendable {
     package var headBytes: Int = 8 << 10
     /// The weight of the rows in a page. A larger row has a page of its own.
     package var pageBytes: Int = 32 << 10
+    /// The most flushes that stay in pages of their own at the top of a tree. A read searches each of them.
+    package var stackPages: Int = 7
     /// The most children of a page; at least 3.
     package var fanout: Int = 8
     /// The number of removed rows in a row that a scan may pass before its program clears them away.

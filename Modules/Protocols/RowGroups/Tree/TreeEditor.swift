@@ -101,8 +101,29 @@ struct TreeEditor {
         root.rows.replace(entries, by: change)
         guard root.rows.weight(of: root.rows.indices) > limits.headBytes, !holdsChanges else { return }
         if root.children.isEmpty { (root.height, root.children) = (1, [Subtree(Page())]) }
+        let isStacked = try stackHasRoom(for: root)
+        if isStacked, root.children[0].reference != nil {
+            root.children = [Subtree(Page(height: root.height, children: root.children))]
+            root.height += 1
+        }
         try push(toChild: 0, of: &root)
-        try settle(root: &root)
+        if !isStacked { try settle(root: &root) }
+    }
+
+    /// Returns whether the root's changes can join the *stack*: the pages with one child at the top of the tree. That
+    /// rewrites no page. Together they keep to the limits of one buffer, so the space of a group follows its rows.
+    private func stackHasRoom(for root: Page) throws(GroupFailure) -> Bool {
+        var weight = root.rows.weight(of: root.rows.indices)
+        var below = root.children[0]
+        for _ in 0..<limits.stackPages {
+            guard weight <= min(limits.pageBytes, below.byteCount / 4) else { break }
+            let page = try reader.page(of: below)
+            // A page that the batch has changed is written anyway.
+            guard page.children.count == 1 else { return below.reference != nil }
+            weight += page.rows.weight(of: page.rows.indices)
+            below = page.children[0]
+        }
+        return false
     }
 
     /// Moves the changes for one child into it.
@@ -155,7 +176,8 @@ struct TreeEditor {
         return page.branches(fanout: limits.fanout)
     }
 
-    /// Adds or removes levels until the root has at most one child, which is a leaf or has several.
+    /// Adds or removes levels until the root has at most one child, which is a leaf or has several. So a
+    /// change of the stack's top page ends the stack.
     private mutating func settle(root: inout Page) throws(GroupFailure) {
         while root.children.count > 1 {
             root.children = Page(height: root.height, children: root.children).branches(fanout: limits.fanout)

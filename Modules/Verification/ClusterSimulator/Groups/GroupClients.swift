@@ -212,6 +212,7 @@ final class GroupClients {
         limits.headBytes = 32 << generator.below(3)
         limits.pageBytes = 96 << generator.below(3)
         limits.fanout = 3 + Int(generator.below(3))
+        limits.stackPages = Int(generator.below(5))
         limits.gapRows = 1 + Int(generator.below(4))
         limits.cacheBytes = [0, 8 << 10, 1 << 20][Int(generator.below(3))]
         limits.leaseTicks = 10 << generator.below(3)
