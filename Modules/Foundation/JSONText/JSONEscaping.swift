@@ -1,4 +1,5 @@
 /// How control characters are written in a string. Each format keeps the spelling with which it was released.
+@usableFromInline
 package enum JSONEscaping: Sendable {
     /// All as numbers: `\u000a`.
     case numbers

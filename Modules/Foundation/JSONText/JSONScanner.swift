@@ -4,19 +4,21 @@ import func Glibc.memchr
 /// `JSONDecoder` parses a whole document before it returns any of it.
 ///
 /// It must not outlive its bytes.
+@usableFromInline
 package struct JSONScanner {
     /// The bytes are not JSON from this offset on.
+    @usableFromInline
     package struct Malformed: Error, Equatable {
-        package let offset: Int
+        @usableFromInline package let offset: Int
 
         @inlinable package init(offset: Int) {
             self.offset = offset
         }
     }
 
-    package let bytes: UnsafeRawBufferPointer
+    @usableFromInline package let bytes: UnsafeRawBufferPointer
     /// The place of the next byte.
-    package var offset: Int
+    @usableFromInline package var offset: Int
 
     @inlinable package init(_ bytes: UnsafeRawBufferPointer, from offset: Int = 0) {
         self.bytes = bytes

@@ -1,7 +1,8 @@
 /// Writes JSON without white space, and without building a tree of values first.
+@usableFromInline
 package struct JSONWriter {
     /// The JSON so far. An array takes many small pieces faster than a `ByteBuffer`.
-    package var bytes: [UInt8] = []
+    @usableFromInline package var bytes: [UInt8] = []
     @usableFromInline let escaping: JSONEscaping
     @usableFromInline var needsComma: Bool = false
 
