@@ -12,13 +12,13 @@ package protocol Packable {
 
 extension Packable {
     /// Decodes a value that fills some bytes.
-    package init(packed bytes: ByteBuffer) throws(DecodingFailure) {
+    @inlinable package init(packed bytes: ByteBuffer) throws(DecodingFailure) {
         var rest: ByteBuffer = bytes
         try self.init(decoding: &rest)
         try rest.decodeEnd("end")
     }
 
-    package var packed: ByteBuffer {
+    @inlinable package var packed: ByteBuffer {
         var bytes: ByteBuffer = ByteBuffer(capacity: 256)
         encode(into: &bytes)
         return bytes
@@ -32,6 +32,7 @@ extension ByteBuffer: Packable {
 
     @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writePrefixed(self) }
 
+    /// The compiler does not specialize a parameter pack, so code that runs for each row calls `encode` itself.
     @inlinable package mutating func pack<each Value: Packable>(_ values: repeat each Value) {
         repeat (each values).encode(into: &self)
     }
@@ -61,7 +62,9 @@ extension UInt64: Packable {
 
 extension Bool: Packable {
     @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        self = try buffer.decodeCount(limit: 1, "flag") == 1
+        let byte: UInt8 = try buffer.decodeInteger("flag")
+        guard byte <= 1 else { throw .tooLarge("flag", limit: 1) }
+        self = byte == 1
     }
 
     @usableFromInline package func encode(into buffer: inout ByteBuffer) { buffer.writeInteger(UInt8(self ? 1 : 0)) }
@@ -76,33 +79,35 @@ extension String: Packable {
 }
 
 extension Optional: Packable where Wrapped: Packable {
-    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @inlinable package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try Bool(decoding: &buffer) ? Wrapped(decoding: &buffer) : nil
     }
 
-    @usableFromInline package func encode(into buffer: inout ByteBuffer) {
+    @inlinable package func encode(into buffer: inout ByteBuffer) {
         (self != nil).encode(into: &buffer)
         if let wrapped = self { wrapped.encode(into: &buffer) }
     }
 }
 
 extension Array: Packable where Element: Packable {
-    @usableFromInline package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @inlinable package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        let count = try Int(decoding: &buffer)
         self = []
-        for _ in 0..<(try Int(decoding: &buffer)) { append(try Element(decoding: &buffer)) }
+        if count > 0 { reserveCapacity(Swift.min(count, 64)) }
+        for _ in 0..<count { append(try Element(decoding: &buffer)) }
     }
 
-    @usableFromInline package func encode(into buffer: inout ByteBuffer) {
+    @inlinable package func encode(into buffer: inout ByteBuffer) {
         count.encode(into: &buffer)
         for element in self { element.encode(into: &buffer) }
     }
 }
 
 extension Packable where Self: RawRepresentable, RawValue: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    @inlinable package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         guard let known = Self(rawValue: try buffer.unpack()) else { throw .invalid("\(Self.self)") }
         self = known
     }
 
-    package func encode(into buffer: inout ByteBuffer) { rawValue.encode(into: &buffer) }
+    @inlinable package func encode(into buffer: inout ByteBuffer) { rawValue.encode(into: &buffer) }
 }
