@@ -20,5 +20,12 @@ extension StoredItem: Packable {
         (stamp, byteCount, bytes) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.pack(stamp, byteCount, bytes) }
+    package func encode(into buffer: inout ByteBuffer) {
+        let byteLimit = 8 + ByteBuffer.varintByteLimit + ByteBuffer.prefixedByteLimit(bytes.readableBytes)
+        buffer.writeFields(byteLimit: byteLimit) { writer in
+            writer.writeInteger(stamp)
+            writer.writeVarint(UInt64(byteCount))
+            writer.writePrefixed(bytes)
+        }
+    }
 }

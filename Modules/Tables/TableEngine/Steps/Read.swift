@@ -124,12 +124,21 @@ extension Read.Row: Packable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (item, writer, next) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(item, writer, next) }
+
+    func encode(into buffer: inout ByteBuffer) {
+        item.encode(into: &buffer)
+        writer.encode(into: &buffer)
+        next.encode(into: &buffer)
+    }
 }
 
 extension Read.Answer: Packable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (rows, last) = try (buffer.unpack(), buffer.unpack())
     }
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(rows, last) }
+
+    func encode(into buffer: inout ByteBuffer) {
+        rows.encode(into: &buffer)
+        last.encode(into: &buffer)
+    }
 }
