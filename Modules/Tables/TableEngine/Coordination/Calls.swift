@@ -145,6 +145,7 @@ func gather<Input, Output>(
     _ inputs: [Input], each begin: (Input, @escaping (Output) -> Void) -> Void, then next: @escaping ([Output]) -> Void
 ) {
     guard !inputs.isEmpty else { return next([]) }
+    guard inputs.count > 1 else { return begin(inputs[0]) { next([$0]) } }
     var (outputs, missing): ([Output?], Int) = (Array(repeating: nil, count: inputs.count), inputs.count)
     for (place, input) in inputs.enumerated() {
         begin(input) { output in

@@ -34,6 +34,7 @@ struct Errand {
         Fetch(step: step, shard: shard, sizes: step.outputSizes(calls.limits), errand: self).run { result in
             guard let answer = result.value(else: next) else { return }
             let writers: [Attempt] = PlantedBug.readerIgnoresIntents.isPlanted ? [] : answer.rows.compactMap(\.writer)
+            guard !writers.isEmpty else { return next(.success((answer.rows.map(\.item), answer.last))) }
             inquire(after: writers.distinct, isImpatient: false) { result in
                 guard let decided = result.value(else: next) else { return }
                 if decided.aborted.isEmpty || PlantedBug.absentRecordMeansOldRow.isPlanted {

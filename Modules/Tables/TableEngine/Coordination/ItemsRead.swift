@@ -27,6 +27,7 @@ struct ItemsRead {
         var errand = errand
         let rows: [ByteBuffer] = items.map { $0.row(in: tables) }
         let shards: [(shard: Int, places: [Int])] = errand.shards(of: rows)
+        if rows.count == 1 { return errand.read(.keys(rows), in: shards[0].shard) { next($0.map(\.items)) } }
         var byteCount = 0
         if shards.count > 1 {
             errand.width = shards.count
