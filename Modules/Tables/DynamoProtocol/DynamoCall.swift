@@ -12,14 +12,17 @@ package struct DynamoCall: Sendable {
         package var invocation: String?
         /// Whether an earlier attempt with that ID may have been sent.
         package var isRetry: Bool
-        /// The region in ARNs.
-        package var region: String
+        /// Returns the region in ARNs. Few replies have one, so it is only parsed for those.
+        package var region: @Sendable () -> String
         /// The answer to `DescribeEndpoints`.
         package var host: String
         /// Whether the port also has Toystore's own operations for restores.
         package var offersDrafts: Bool = false
 
-        package init(caller: String, invocation: String? = nil, isRetry: Bool, region: String, host: String) {
+        package init(
+            caller: String, invocation: String? = nil, isRetry: Bool,
+            region: @autoclosure @escaping @Sendable () -> String, host: String
+        ) {
             (self.caller, self.invocation, self.isRetry) = (caller, invocation, isRetry)
             (self.region, self.host) = (region, host)
         }

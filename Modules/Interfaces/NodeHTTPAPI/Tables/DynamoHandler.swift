@@ -16,7 +16,6 @@ final class DynamoHandler {
     private let operation: String
     private let session: HTTPSession
     private let tables: DynamoAPI
-    private let field: SignatureField?
     private var origin: DynamoCall.Origin
     /// What the body has to confirm, before the visitor is anybody for this request.
     private var claim: (signature: RequestSignature, visitor: any SigningVisitor)?
@@ -30,14 +29,14 @@ final class DynamoHandler {
     init(_ head: RequestHead, fields: HTTPHeaders, in session: HTTPSession) {
         self.session = session
         tables = DynamoAPI(behind: session.api.gate)
-        field = head.authorization.flatMap(SignatureField.init)
+        let authorization = head.authorization
         let target = head.amazonTarget ?? ""
         operation =
             target.hasPrefix(Self.targetPrefix) ? String(target.dropFirst(Self.targetPrefix.utf8.count).prefix(64)) : ""
         let attempt = session.api.configuration.trustsInvocationIDs ? SDKAttempt(fields) : nil
         origin = DynamoCall.Origin(
             caller: "", invocation: attempt?.invocation, isRetry: attempt?.mayBeRetry ?? false,
-            region: field?.region ?? "us-east-1", host: head.host ?? "")
+            region: authorization.flatMap(SignatureField.init)?.region ?? "us-east-1", host: head.host ?? "")
     }
 
     /// Decides whether the body is read.
@@ -49,7 +48,9 @@ final class DynamoHandler {
             try checkHostAndOrigin(of: head)
             // Another path is not served, because a proxy may grant access by paths.
             guard head.target.path == "/" else { throw Self.endpointHas("a path") }
-            if let visitor, visitor.isEncrypted, let field, let signing = visitor as? any SigningVisitor {
+            if let visitor, visitor.isEncrypted, let field = head.authorization.flatMap(SignatureField.init),
+                let signing = visitor as? any SigningVisitor
+            {
                 guard head.target.query?.isEmpty ?? true else { throw Self.endpointHas("a query") }
                 try expect(field, of: fields, from: signing, byteLimit: byteLimit, at: limits.wallClock())
             } else if let visitor {

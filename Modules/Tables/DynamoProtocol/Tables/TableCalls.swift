@@ -48,13 +48,13 @@ enum TableCalls {
             throw TableError(.inUse, "Table \(old.isDeleting ? "is being deleted" : "already exists"): \(name)")
         }
         return Translation(DynamoCall.Access(table: name, writes: true), request) { table, _, json in
-            try TableDescription(table, sizes: [], region: origin.region).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: [], region: origin.region()).write(as: "TableDescription", to: &json)
         }
     }
 
     static func describe(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         Translation(describing: try given.tableName(), withSizes: true) { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region).write(as: "Table", to: &json)
+            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "Table", to: &json)
         }
     }
 
@@ -67,7 +67,7 @@ enum TableCalls {
             }
             table.isDeleting = true
         } reply: { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
         }
     }
 
@@ -105,7 +105,7 @@ enum TableCalls {
                 "The provisioned throughput for the table will not change. The requested value equals the current value."
             )
         } reply: { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
         }
         translation.needsSizes = true
         return translation
