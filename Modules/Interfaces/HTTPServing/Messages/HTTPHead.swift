@@ -42,7 +42,7 @@ package struct HTTPHead: Sendable {
     /// Whether the client wants the connection to stay open after the response (RFC 9112, section 9.3).
     var isKeptAlive: Bool {
         guard let connection else { return !isOld }
-        let options = connection.split(separator: ",").map { $0.trimmed.lowercased() }
+        let options = connection.parts(separatedBy: ",").map { $0.lowercased() }
         return !options.contains("close") && (!isOld || options.contains("keep-alive"))
     }
 

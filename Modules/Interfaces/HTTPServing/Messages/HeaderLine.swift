@@ -47,9 +47,16 @@ extension HTTPHeaders {
 extension Substring {
     /// The text without the blanks that HTTP allows around values.
     package var trimmed: Substring {
-        var rest: Substring = self
-        while let first = rest.first, first == " " || first == "\t" { rest = rest.dropFirst() }
-        while let last = rest.last, last == " " || last == "\t" { rest = rest.dropLast() }
-        return rest
+        var rest: UTF8View = utf8
+        while rest.first == UInt8(ascii: " ") || rest.first == UInt8(ascii: "\t") { rest = rest.dropFirst() }
+        while rest.last == UInt8(ascii: " ") || rest.last == UInt8(ascii: "\t") { rest = rest.dropLast() }
+        return Substring(rest)
+    }
+}
+
+extension String {
+    /// Returns the trimmed parts of a field's value.
+    package func parts(separatedBy mark: Unicode.Scalar) -> [Substring] {
+        utf8.split(separator: UInt8(ascii: mark)).map { Substring($0).trimmed }
     }
 }

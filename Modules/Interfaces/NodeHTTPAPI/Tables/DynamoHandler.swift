@@ -31,8 +31,8 @@ final class DynamoHandler {
         tables = DynamoAPI(behind: session.api.gate)
         let authorization = head.authorization
         let target = head.amazonTarget ?? ""
-        operation =
-            target.hasPrefix(Self.targetPrefix) ? String(target.dropFirst(Self.targetPrefix.utf8.count).prefix(64)) : ""
+        let name = target.utf8.dropFirst(Self.targetPrefix.utf8.count).prefix(64)
+        operation = target.hasPrefix(Self.targetPrefix) ? String(decoding: name, as: UTF8.self) : ""
         let attempt = session.api.configuration.trustsInvocationIDs ? SDKAttempt(fields) : nil
         origin = DynamoCall.Origin(
             caller: "", invocation: attempt?.invocation, isRetry: attempt?.mayBeRetry ?? false,

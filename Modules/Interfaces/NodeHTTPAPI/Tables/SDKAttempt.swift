@@ -14,9 +14,9 @@ struct SDKAttempt {
         else { return nil }
         invocation = id
         // Such as `attempt=2; max=4`.
-        let parts = fields.first(name: "amz-sdk-request")?.split(separator: ";")
-        if let attempt = parts?.first(where: { $0.trimmed.hasPrefix("attempt=") }) {
-            mayBeRetry = attempt.trimmed != "attempt=1"
+        let parts = fields.first(name: "amz-sdk-request")?.parts(separatedBy: ";")
+        if let attempt = parts?.first(where: { $0.utf8.starts(with: "attempt=".utf8) }) {
+            mayBeRetry = attempt != "attempt=1"
         } else {
             // Such as `1/25`: the retries so far, and the delay. Older SDKs for Java send only this.
             let retries = fields.first(name: "amz-sdk-retry") ?? fields.first(name: "aws-sdk-retry")
