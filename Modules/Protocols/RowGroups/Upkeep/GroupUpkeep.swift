@@ -41,6 +41,10 @@ package struct GroupUpkeep: StateMachine {
             }
         }
 
+        func keepsScrubAndTroubles(of earlier: Group) -> Bool {
+            scrubTime == earlier.scrubTime && troubles == earlier.troubles
+        }
+
         mutating func visit(within delay: Duration, of now: Instant) {
             nextVisit = min(nextVisit, now.advanced(by: delay))
         }
@@ -87,17 +91,21 @@ package struct GroupUpkeep: StateMachine {
         case .changed(let name):
             guard let place = places[name], groups[place].failedVisits == 0 else { return }
             groups[place].visit(within: Self.delay, of: now)
-            // This comes with each write, so it does not look at the other groups.
-            nextDeadline = nextDeadline.orEarlier(groups[place].visitTime)
-            return
+            return awaitVisit(of: place)
         case .placed(let placements):
             for place in groups.indices { move(place, to: placements[groups[place].name], at: now) }
         case .metDamage(let name):
             if let place = places[name] { groups[place].scrub.noteDamage() }
         case .inspected(let inspection, let name):
-            beginVisit(of: place(of: name, in: .inspecting), after: inspection, at: now, into: &effects)
+            let own = place(of: name, in: .inspecting)
+            let before = groups[own]
+            beginVisit(of: own, after: inspection, at: now, into: &effects)
+            if groups[own].keepsScrubAndTroubles(of: before) { return awaitVisit(of: own) }
         case .visited(let result, let name):
-            endVisit(of: place(of: name, in: .visiting), with: result, at: now)
+            let own = place(of: name, in: .visiting)
+            let before = groups[own]
+            endVisit(of: own, with: result, at: now)
+            if groups[own].keepsScrubAndTroubles(of: before) { return awaitVisit(of: own) }
         case .scrubbed(let outcome):
             endScrubStep(with: outcome, at: now)
         }
@@ -121,6 +129,9 @@ package struct GroupUpkeep: StateMachine {
         }
         nextDeadline = firstDeadline
     }
+
+    /// Ends an event that comes with each write or each visit, and so must not look at the other groups.
+    private mutating func awaitVisit(of place: Int) { nextDeadline = nextDeadline.orEarlier(groups[place].visitTime) }
 
     private var firstDeadline: Instant? { groups.reduce(nextScrubStep?.time) { $0.orEarlier($1.visitTime) } }
 
