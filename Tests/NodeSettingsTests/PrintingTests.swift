@@ -58,6 +58,7 @@ import Testing
                 redis-atomic-value-size: auto
                 redis-atomic-time-limit: "1m"
                 invocation-ids: trust
+                table-shards: 64
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores
@@ -125,6 +126,7 @@ import Testing
                 redis-atomic-value-size: "9MiB"
                 redis-atomic-time-limit: "9s"
                 invocation-ids: ignore
+                table-shards: 4
                 allow-origin:
                   - "https://a.example"
                 allow-host:

@@ -41,7 +41,7 @@ import Testing
 
     @Test func `a transaction has precedence only while its attempt holds items`() {
         let calls = Calls(limits: limits, seed: 0)
-        var errand = Errand(calls, version: 0)
+        var errand = Errand(calls, version: 0, sharding: .standard)
         errand.account = calls.outputs.open()
         Transaction.run(WritePlan(.entries([]), in: 0), for: errand) { _ in }
         let promise = Prepare.Promise(results: [.done(report: ByteBuffer())], entries: [], itemBytes: 0)

@@ -182,6 +182,8 @@ extension Shop {
 
     /// Later releases have to read these.
     @Test func `drafts, sources and an arriving table have these bytes`() throws {
+        let shop = Shop()
+        shop.write([put("p=old c=red")])
         _ = try shop.fill([], as: "u")
         shop.failing = [.fence]
         #expect(throws: TableFailure.self) { try shop.restore([]) }

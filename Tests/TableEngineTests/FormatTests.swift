@@ -58,6 +58,16 @@ import Testing
         #expect(words.joined() == Self.golden.filter { !$0.isWhitespace })
     }
 
+    @Test func `a catalogue with 256 shards has these bytes`() throws {
+        let golden = """
+            00 = 02 00 0000000000000000 0000000000000000 8002;
+            0574 = 01 1a28690da8a8d057 0174 010170015300 01 b9bb8042daedd58a 0163 010163015300 01 00
+                03 2f1829af001ef205 0174 8002 00 00 000001a3185c5000 00 00 00;
+            """
+        let words = try Shop(shards: 256).rows(of: .catalogue).map { "\(hex($0.key))=\(hex($0.value));" }
+        #expect(words.joined() == golden.filter { !$0.isWhitespace })
+    }
+
     @Test func `a program that is cut fails, and one that is changed does not trap`() throws {
         let shop = Shop(shards: 2)
         shop.failing = [.resolve]
@@ -70,7 +80,7 @@ import Testing
         try shop.draft(.findSource(table: "u"))
         let groups = shop.tables.groups
         shop.tables.wait(.seconds(5))
-        #expect(Set(shop.steps).count == 17)
+        #expect(Set(shop.steps).count == 18)
         for (program, name) in shop.programs {
             for place in 0..<program.readableBytes {
                 shop.tables.groups = [:]

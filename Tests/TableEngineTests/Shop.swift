@@ -39,10 +39,10 @@ final class Shop {
     /// Steps of these kinds do not run, and their outcome is unknown.
     var failing: [StepKind] = []
 
-    init(key: KeySchema = Shop.key, shards: Int = 64) {
+    init(key: KeySchema = Shop.key, shards: Int = 64, secondSetting: Int? = nil) {
         var limits = TableLimits()
         limits.shardCount = shards
-        tables = IdealTables(limits: limits)
+        tables = IdealTables(limits: limits, secondShardCount: secondSetting)
         create(key: key)
         tables.intercept = { [unowned self] request, group in
             guard let kind = request.program.readableBytesView.first.flatMap({ StepKind(rawValue: Int($0)) }) else {
@@ -136,7 +136,7 @@ final class Shop {
 
     /// Returns the number of rows of each kind in all shards, without their states.
     func census() throws -> [RowKeys.Tag: Int] {
-        let tags = try (0..<64).flatMap { try rows(of: .shard($0)) }.compactMap {
+        let tags = try Sharding.widest.shards.flatMap { try rows(of: .shard($0)) }.compactMap {
             $0.key.readableBytesView.first.flatMap(RowKeys.Tag.init)
         }
         return Dictionary(tags.filter { $0 != .state }.map { ($0, 1) }, uniquingKeysWith: +)

@@ -143,6 +143,8 @@ let goldenHelp = """
       --invocation-ids <trust|ignore>
                               Whether the invocation ID of an AWS SDK makes a retried write count once.
                               (default: trust)
+      --table-shards <number> The number of shards that all tables share. The first table fixes it.
+                              (default: 64)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

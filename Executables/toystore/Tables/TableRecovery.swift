@@ -65,7 +65,7 @@ struct TableRecovery {
         try await client.call(Self.operation, [("RebuildIndexes", JSONSlice("true"))])
     }
 
-    /// Searches a shard or the catalogue, and returns the number of shards.
+    /// Searches a shard or the catalogue. For the catalogue, it returns the number of shards.
     @discardableResult
     private func search(_ shard: Int?, _ mode: Mode, addingTo gaps: inout [Gap]) async throws -> Int {
         let group = GroupKind.tables(shard.map { .shard($0) } ?? .catalogue)

@@ -458,6 +458,10 @@
     case outdatedWriterPasses
     /// A shard accepts an older schema after a write with a newer one.
     case newerWriterLeavesFence
+    /// Each new table or draft gets the number of shards that its node is set to.
+    case laterTableChoosesShards
+    /// A node looks for items by its own setting for the number of shards.
+    case nodeUsesOwnShardCount
     /// A new index passes over an item that has an intent.
     case backfillSkipsIntents
     /// A transaction commits although a repetition of it has.

@@ -8,7 +8,7 @@ package enum GroupKind: Hashable, Sendable {
     case database(Int)
     case tables(TableGroup)
 
-    package static let all: [GroupKind] = DatabaseStep.databases.map(database) + TableLimits().groups.map(tables)
+    package static let all: [GroupKind] = DatabaseStep.databases.map(database) + TableGroup.all().map(tables)
     package static let headKeys: [ByteBuffer] = all.map { GroupKeys.standard.head(of: $0.name) }
     private static let byName: [ByteBuffer: GroupKind] = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 

@@ -201,6 +201,9 @@ extension DaemonConfiguration: Configurable {
                 "invocation-ids", \.invocationIDs, .choice,
                 "Whether the invocation ID of an AWS SDK makes a retried write count once."),
             Setting(
+                "table-shards", \.server.tableShardCount, .powerOfTwo(in: ServerConfiguration.tableShardCounts),
+                "The number of shards that all tables share. The first table fixes it."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

@@ -66,6 +66,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let pageDiscards: Self = Self(rawValue: 1 << 24)
     /// Takes programs and outputs of atomic databases above 16 MiB, and waits for a long command.
     package static let largeSteps: Self = Self(rawValue: 1 << 25)
+    /// Reads tables with another number of shards than 64.
+    package static let tableShards: Self = Self(rawValue: 1 << 26)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -77,7 +79,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps,
+        .pageDiscards, .largeSteps, .tableShards,
     ]
 }
 

@@ -1,6 +1,7 @@
 import StateMachines
+import TableItems
 
-/// The sizes and times of tables. Only tests change them, except for ``replyBytes``.
+/// The sizes and times of tables. Only tests change them, except for ``shardCount`` and ``replyBytes``.
 package struct TableLimits: Sendable {
     /// The size of a transaction's items, and of a page.
     static let transactionBytes: Int = 4 << 20
@@ -8,8 +9,10 @@ package struct TableLimits: Sendable {
     /// The entries that a write may send to one shard. Its home has to resolve as many in one step.
     static let entryBytes: Int = 24 << 20
 
-    /// Stored data depends on it.
-    package var shardCount: Int = 64
+    package static let shardCounts: ClosedRange<Int> = 1...Sharding.widest.count
+
+    /// The shards that the tables get if this node creates the first one. Only a schema tells where items are.
+    package var shardCount: Int = Sharding.standard.count
     /// The items that one transaction adds to a new index, or deletes because they have expired.
     package var batchItems: Int = 256
     /// The intents that one step resolves, unless that would rewrite too many pages.
@@ -38,7 +41,7 @@ package struct TableLimits: Sendable {
 
     package init() {}
 
-    package var groups: [TableGroup] { (0..<shardCount).map(TableGroup.shard) + [.catalogue] }
+    package var groups: [TableGroup] { TableGroup.all(shardCount: shardCount) }
 
     /// The size of the outputs at which a batch of reads ends.
     var callBytes: Int { min(replyBytes / 4, 16 << 20) }
@@ -48,15 +51,17 @@ package struct TableLimits: Sendable {
         (count * smallOutputBytes...count * largeOutputBytes).clamped(
             to: 0...Self.transactionBytes + 2 * largeOutputBytes)
     }
-
-    func shard(ofHash hash: Int) -> Int { (hash * shardCount) >> 32 }
-    func shard(ofRow key: ByteBuffer) -> Int { shard(ofHash: RowKeys.hash(inRow: key)) }
 }
 
 /// One of the groups that all tables share.
 package enum TableGroup: Hashable, Sendable {
     case catalogue
     case shard(Int)
+
+    /// Returns the shards and then the catalogue; by default, all that a cluster can have.
+    package static func all(shardCount: Int = TableLimits.shardCounts.upperBound) -> [TableGroup] {
+        (0..<shardCount).map(shard) + [.catalogue]
+    }
 
     package var name: ByteBuffer {
         switch self {

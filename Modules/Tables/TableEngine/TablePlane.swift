@@ -20,6 +20,8 @@ package enum TableEffect: Sendable {
     case endVisit(TableGroup, VisitResult)
     /// Tell the operator that two requests for a table had the same invocation.
     case reportCollision(table: String)
+    /// Tell the operator that the tables have another number of shards than this node's setting.
+    case reportShards(count: Int, setting: Int)
     /// Have ``TableInterpreter`` run a program on a group, and report its outcome.
     case perform(GroupRequest, group: ByteBuffer, call: UInt64)
 }
@@ -46,6 +48,9 @@ package final class TablePlane: StateMachine {
 
     /// Sets whether all members read steps with a limit on their output.
     package func limitOutputs(_ isSupported: Bool) { calls.outputs.isEnforced = isSupported }
+
+    /// Sets why not all members can use another number of shards than 64, or `nil` if they can.
+    package func note(shardingRefusal: String?) { catalogue.shardingRefusal = shardingRefusal }
 
     /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
     package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }

@@ -65,11 +65,12 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     init(
         in view: ClusterView, shards: [ShardRunner], control: ControlRunner, limits: DatabaseLimits, memoryLimit: Int?,
-        unread: UnreadAnswers
+        unread: UnreadAnswers, tableShardCount: Int
     ) {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
         shard = shards[shards.count - 1]
-        tables = TableDriver(on: shard.eventLoop, observers: control.observers, unread: unread)
+        tables = TableDriver(
+            on: shard.eventLoop, observers: control.observers, unread: unread, shardCount: tableShardCount)
         upkeep = UpkeepDriver(on: shard.eventLoop, control: control)
         var own: GroupLimits = GroupLimits()
         if let memoryLimit { own.cacheBytes = memoryLimit / 32 }

@@ -32,11 +32,12 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var timer: DeadlineTimer = DeadlineTimer()
     private var nextWarning: Instant = Clock.now()
 
-    init(on eventLoop: any EventLoop, observers: NodeObservers, unread: UnreadAnswers) {
+    init(on eventLoop: any EventLoop, observers: NodeObservers, unread: UnreadAnswers, shardCount: Int) {
         self.observers = observers
         self.eventLoop = eventLoop
         var limits = TableLimits()
         limits.replyBytes = unread.limit
+        limits.shardCount = shardCount
         plane = TablePlane(limits: limits, seed: .random(in: 0 ... .max))
         replies = TableReplies(unread: unread, smallBytes: limits.smallOutputBytes)
     }
@@ -65,6 +66,7 @@ final class TableDriver: TableService, @unchecked Sendable {
         plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
+        plane.note(shardingRefusal: Capabilities.tableShards.refusal(by: view.ring.members))
         let areCounted = Capabilities.countedAttempts.refusal(by: view.ring.members) == nil
         plane.receive(.attemptsAreCounted(areCounted), at: Clock.now(), into: &effects)
     }
@@ -120,6 +122,7 @@ final class TableDriver: TableService, @unchecked Sendable {
                 guard nextWarning <= now else { break }
                 nextWarning = now.advanced(by: Self.warningInterval)
                 observers.log?.noteCollision(in: table)
+            case .reportShards(let count, let setting): observers.log?.note(tableShards: count, setting: setting)
             case .perform(let request, let group, let call):
                 _ = groups.perform(request, on: group) { self.receive(.answered($0, call: call)) }
             }

@@ -55,6 +55,12 @@ struct ObservationLogger: Sendable {
             metadata: ["table": "\(table)"])
     }
 
+    func note(tableShards count: Int, setting: Int) {
+        logger.warning(
+            "--table-shards \(setting) has no effect, because the cluster's first table has fixed the number of shards at \(count). Start this node with --table-shards \(count), or restore a backup into a new cluster to change it"
+        )
+    }
+
     /// Logs the problems of the upkeep that have begun or ended.
     func note(upkeep problems: [UpkeepProblem], after earlier: [UpkeepProblem]) {
         for problem in problems where !earlier.contains(where: { $0.summary == problem.summary }) {

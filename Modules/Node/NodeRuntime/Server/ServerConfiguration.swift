@@ -16,6 +16,7 @@ public import RequestTracing
 import Ring
 public import StateMachines
 public import Storage
+import TableEngine
 
 /// The configuration of a node.
 ///
@@ -144,6 +145,9 @@ public struct ServerConfiguration: Sendable {
     }
     /// The same for atomic databases.
     package var atomicTimeLimit: Duration = DatabaseLimits.standardTime
+    /// The number of shards of all tables, if this node creates the cluster's first one.
+    package var tableShardCount: Int = TableLimits().shardCount
+    package static let tableShardCounts: ClosedRange<Int> = TableLimits.shardCounts
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
     /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one fewer than

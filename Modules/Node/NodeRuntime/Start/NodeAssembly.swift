@@ -74,7 +74,8 @@ struct NodeAssembly {
         let groups: GroupDriver = GroupDriver(
             in: view, shards: shards, control: control,
             limits: configuration.databaseLimits,
-            memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers)
+            memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers,
+            tableShardCount: configuration.tableShardCount)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
             control: control, backups: backups, groups: groups, security: security)

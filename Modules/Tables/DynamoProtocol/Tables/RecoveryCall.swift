@@ -6,13 +6,12 @@ import TableItems
 /// `RecoverTables`, with which the command line finds and gives up lost data. DynamoDB does not have it.
 enum RecoveryCall {
     static func read(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
-        let shardCount = TableLimits().shardCount
-        let shard: Int? = try given["Shard"]?.integer(0...shardCount - 1)
+        let shard: Int? = try given["Shard"]?.integer(0...Sharding.widest.count - 1)
         let request = RecoveryRequest(group: shard.map { .shard($0) } ?? .catalogue, work: try work(given))
         return Translation(accesses: [], request: .recover(request)) { answer, json in
             guard case .recovery(let report) = answer else { throw Translation.mismatch }
             let cursor: Item? = report.next.map { Item([Item.Attribute(ByteBuffer(string: "row"), .binary($0))]) }
-            json.write("ShardCount", literal: shardCount)
+            json.write("ShardCount", literal: report.shardCount)
             json.write("Gaps", literal: report.gapCount)
             json.list("Tables", report.tables) { $0.write(string: $1.utf8) }
             json.write("Accepted", literal: report.isAccepted)

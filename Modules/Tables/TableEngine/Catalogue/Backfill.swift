@@ -26,17 +26,19 @@ final class Backfill {
 
     func run() {
         let calls: Calls = catalogue.calls
-        let shard: Int = calls.limits.shard(ofRow: row)
-        Transaction.run(.backfill(wanted, from: row), in: shard, for: Errand(calls, version: version)) {
+        let sharding = wanted.sharding
+        let errand = Errand(calls, version: version, sharding: sharding)
+        let shard: Int = sharding.shard(ofRow: row)
+        Transaction.run(.backfill(wanted, from: row), in: shard, for: errand) {
             [self] (result: Result<ByteBuffer?, Setback>) in
             switch result {
             case .failure(.outdated): return save(isComplete: false)
             case .failure: return completion(table, result.setback)
             case .success(let next?): row = next.detached
             case .success(nil):
-                guard shard + 1 < calls.limits.shardCount else { return save(isComplete: true) }
+                guard shard + 1 < sharding.count else { return save(isComplete: true) }
                 row = RowKeys.start(
-                    ofHash: RowKeys.firstHash(ofPart: shard + 1, among: calls.limits.shardCount), in: wanted.id)
+                    ofHash: RowKeys.firstHash(ofPart: shard + 1, among: sharding.count), in: wanted.id)
             }
             if lastSave.duration(to: calls.now) < Self.saveInterval { run() } else { save(isComplete: false) }
         }

@@ -1,4 +1,5 @@
 import PlantedBugs
+import RowGroups
 import StateMachines
 import TableItems
 
@@ -6,8 +7,13 @@ import TableItems
 final class Catalogue {
     /// The backfills that run at a time. A later visit begins the others.
     private static let backfillLimit: Int = 64
+    static let mixedShardings: TableFailure = .notApplied(
+        GroupFailure(.damaged, "the catalogue has lost one of these tables: run toystore repair --accept-loss"))
 
     let calls: Calls
+    /// Why the first table can only have the standard sharding.
+    var shardingRefusal: String?
+    private var hasReportedShards: Bool = false
     /// A version that all shards are known to have.
     private var fencedVersion: Int = 0
     /// None of these is iterated.
@@ -27,6 +33,13 @@ final class Catalogue {
             ? Excerpt(version: cache.version, tables: tables) : nil
     }
 
+    /// Returns the sharding of some tables. They can differ only if the catalogue has gone back to before the first.
+    func sharding(of tables: [Table]) -> Sharding? {
+        if PlantedBug.nodeUsesOwnShardCount.isPlanted { return Sharding(count: calls.limits.shardCount) }
+        let first = tables.first?.schema.sharding ?? .standard
+        return tables.allSatisfy { $0.schema.sharding == first } ? first : nil
+    }
+
     func lookUp(_ wanted: LookUp, then next: @escaping Completion<Excerpt>) {
         var step: LookUp = wanted
         step.leastVersion = calls.latestVersion
@@ -40,19 +53,19 @@ final class Catalogue {
     /// predecessor. So this first makes all shards refuse that node.
     func open(_ names: [String], then next: @escaping Completion<Excerpt>) {
         lookUp(LookUp(names: names)) { [self] result in
-            guard case .success(let excerpt) = result, excerpt.tables.contains(where: \.isArriving),
+            guard case .success(let excerpt) = result, let arriving = excerpt.tables.first(where: \.isArriving),
                 !PlantedBug.arrivingTableIsUsed.isPlanted
             else { return next(result) }
-            raiseShards(to: excerpt.version) { next($0.map { _ in excerpt }) }
+            raiseShards(of: arriving.schema.sharding, to: excerpt.version) { next($0.map { _ in excerpt }) }
         }
     }
 
     /// Sends one fence for all requests that need it.
-    private func raiseShards(to version: Int, then next: @escaping Completion<Done>) {
+    private func raiseShards(of sharding: Sharding, to version: Int, then next: @escaping Completion<Done>) {
         guard version > fencedVersion else { return next(.success(Done())) }
         awaitingFence[version, default: []].append(next)
         guard awaitingFence[version]?.count == 1 else { return }
-        Fence(version: version, dropped: []).spread(through: calls) { [self] result in
+        Fence(version: version, dropped: []).spread(over: sharding, through: calls) { [self] result in
             if case .success = result { fencedVersion = max(fencedVersion, version) }
             for next in awaitingFence.removeValue(forKey: version) ?? [] {
                 next(result.map { _ in Done() }.mapError(\.withoutEffect))
@@ -79,7 +92,7 @@ final class Catalogue {
             guard let table = excerpt.tables.first else { return next(.failure(.failed(.notFound(table: name)))) }
             guard withSizes else { return next(.success(.table(table, sizes: nil))) }
             let step: Measure = Measure(spaces: [table.schema.id] + table.schema.indexes.map(\.id))
-            gatherAll(Array(0..<calls.limits.shardCount)) {
+            gatherAll(table.schema.sharding.shards) {
                 step.send(to: $0, by: calls, then: $1)
             } then: { result in
                 let sums: [TableSize]? = try? result.get().reduce(step.spaces.map { _ in TableSize() }) { sums, sizes in
@@ -114,13 +127,17 @@ final class Catalogue {
             }
         }
         if table.isDeleting {
-            fence.spreadDespiteLoss(through: calls, then: finish)
+            fence.spreadDespiteLoss(over: table.schema.sharding, through: calls, then: finish)
         } else {
-            fence.spread(through: calls, then: finish)
+            fence.spread(over: table.schema.sharding, through: calls, then: finish)
         }
     }
 
     func remember(_ excerpt: Excerpt) {
+        if !hasReportedShards, let count = excerpt.tables.first?.shardCount, count != calls.limits.shardCount {
+            hasReportedShards = true
+            calls.effects.append(.reportShards(count: count, setting: calls.limits.shardCount))
+        }
         calls.latestVersion = max(calls.latestVersion, excerpt.version)
         if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
         for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting && !table.isArriving

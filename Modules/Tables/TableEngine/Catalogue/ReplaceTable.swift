@@ -34,9 +34,11 @@ struct ReplaceTable: Step {
             return .replaced(Excerpt(version: context.state.version, tables: []))
         }
         if let old {
+            table.schema.sharding = old.schema.sharding
             if old.spaces != table.spaces { try planWork(for: &table, after: old, in: context) }
         } else {
             guard try context.rows.count(in: RowKeys.all(.item)) < Table.countLimit else { return .tooManyTables }
+            try FindSharding.settle(for: &table, in: context)
             (table.creationTime, context.addsData) = (context.time.wall, true)
         }
         try context.rows.set(key, to: table.packed)

@@ -32,6 +32,8 @@ package struct Table: Equatable, Sendable {
     /// The share of the items that the indexes in ``building`` have, from 0 to 1.
     package var progress: Double { Double(builtRow.map(RowKeys.hash(inRow:)) ?? 0) / 0x1p32 }
 
+    package var shardCount: Int { schema.sharding.count }
+
     var hasWork: Bool { fence != nil || !building.isEmpty }
 
     /// The IDs under which it has rows.

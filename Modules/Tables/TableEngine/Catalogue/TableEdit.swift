@@ -24,8 +24,27 @@ struct TableEdit {
         catalogue.lookUp(LookUp(names: [name])) { result in
             guard let excerpt = result.value(else: completion) else { return }
             let old: Table? = excerpt.tables.first
-            do throws(TableError) { replace(old, by: try change(old).withIDs(from: &catalogue.calls.generator)) } catch
-            { reject(with: error) }
+            do throws(TableError) {
+                let new = try change(old).withIDs(from: &catalogue.calls.generator)
+                if old == nil { create(new, at: excerpt.version) } else { replace(old, by: new) }
+            } catch {
+                reject(with: error)
+            }
+        }
+    }
+
+    /// Proposes the node's sharding. If a member could not read that, any table but the first does without it.
+    private func create(_ table: Table, at version: Int) {
+        var proposal = table
+        proposal.schema.sharding = Sharding(count: catalogue.calls.limits.shardCount)
+        guard let refusal = catalogue.shardingRefusal, proposal.schema.sharding != .standard else {
+            return replace(nil, by: proposal)
+        }
+        // That member may run the catalogue, and does not know `FindSharding`.
+        catalogue.calls.send(ListNames(), to: .catalogue) { [count = proposal.shardCount] result in
+            guard let names = result.value(else: completion) else { return }
+            guard version == 0, names.isEmpty else { return replace(nil, by: table) }
+            reject(with: .validation("The first table cannot be created with --table-shards \(count) yet. \(refusal)"))
         }
     }
 

@@ -1,6 +1,7 @@
 import PlantedBugs
 import RowGroups
 import StateMachines
+import TableItems
 
 /// The way of one operation to the shards: under one version of the catalogue, and until a deadline.
 struct Errand {
@@ -8,6 +9,7 @@ struct Errand {
 
     let calls: Calls
     let version: Int
+    let sharding: Sharding
     let deadline: Instant
     /// What its outputs count against. The upkeep has none: it takes one bounded batch after the other.
     var account: OutputBudget.Account?
@@ -16,8 +18,9 @@ struct Errand {
     /// Returns why no further output is wanted, if there is a reason.
     var veto: () -> Setback? = { nil }
 
-    init(_ calls: Calls, version: Int, deadline: Instant? = nil) {
+    init(_ calls: Calls, version: Int, sharding: Sharding, deadline: Instant? = nil) {
         (self.calls, self.version) = (calls, version)
+        self.sharding = sharding
         self.deadline = deadline ?? calls.now.advanced(by: calls.limits.timeout)
     }
 
@@ -25,7 +28,7 @@ struct Errand {
 
     /// Returns the places of some rows, by shard.
     func shards(of rows: [ByteBuffer]) -> [(shard: Int, places: [Int])] {
-        let shards: [Int] = rows.map(calls.limits.shard(ofRow:))
+        let shards: [Int] = rows.map(sharding.shard(ofRow:))
         return shards.distinct.map { shard in (shard, shards.indices.filter { shards[$0] == shard }) }
     }
 

@@ -43,8 +43,8 @@ final class PageRead {
                 RowKeys.row(entry ?? item, in: space, of: entry == nil ? nil : item), isReversed: isReversed)
         }
         // At least one shard is asked, since only a shard can tell that the table is gone.
-        let last: Int = errand.calls.limits.shard(ofHash: lastHash)
-        shards = min(errand.calls.limits.shard(ofRow: range.start), last)..<last + 1
+        let last: Int = schema.sharding.shard(ofHash: lastHash)
+        shards = min(schema.sharding.shard(ofRow: range.start), last)..<last + 1
     }
 
     func run(width: Int = 1) {

@@ -45,7 +45,8 @@ final class PlanRun {
         precondition(
             results.count == operations.count, "a plan had \(results.count) operations, and now \(operations.count)")
         tables = excerpt.tables
-        var errand: Errand = Errand(catalogue.calls, version: excerpt.version, deadline: deadline)
+        guard let sharding = catalogue.sharding(of: tables) else { return end(otherwise: Catalogue.mixedShardings) }
+        var errand: Errand = Errand(catalogue.calls, version: excerpt.version, sharding: sharding, deadline: deadline)
         let outputs = catalogue.calls.outputs
         let limits = catalogue.calls.limits
         var open: [Int] = results.indices.filter { results[$0] == nil }

@@ -28,7 +28,8 @@ struct Visits {
     private func tidy(_ shard: Int, then next: @escaping Ending) {
         calls.send(Tidy(finished: calls.takeFinished(in: shard)), to: .shard(shard)) { result in
             guard case .success(let found) = result else { return next(result.setback) }
-            let errand: Errand = Errand(calls, version: calls.latestVersion)
+            // Intents and records name their shards, so any sharding will do.
+            let errand: Errand = Errand(calls, version: calls.latestVersion, sharding: .standard)
             // Each attempt by itself, so that one with a shard that is down does not hold up the others.
             gatherAll(found.holders) {
                 errand.settle([$0], in: shard, isImpatient: true, then: $1)
@@ -55,7 +56,7 @@ struct Visits {
     private func expire(
         _ schema: TableSchema, at version: Int, in shard: Int, batches: Int, then next: @escaping Ending
     ) {
-        Transaction.run(.expire(schema), in: shard, for: Errand(calls, version: version)) {
+        Transaction.run(.expire(schema), in: shard, for: Errand(calls, version: version, sharding: schema.sharding)) {
             (result: Result<Bool, Setback>) in
             guard case .success(true) = result, batches > 1 else { return next(result.setback) }
             expire(schema, at: version, in: shard, batches: batches - 1, then: next)

@@ -50,7 +50,7 @@ struct WritePlan {
         var shards: [(shard: Int, places: [Int])] = errand.shards(of: rows)
         // A token that is used again for other items has to find its receipt too.
         if let name, name.content != nil {
-            let home: Int = errand.calls.limits.shard(ofHash: RowKeys.hash(of: name.digest))
+            let home: Int = errand.sharding.shard(ofHash: RowKeys.hash(of: name.digest))
             shards = [shards.first { $0.shard == home } ?? (home, [])] + shards.filter { $0.shard != home }
         }
         if let name, let first = actions.first?.item.table {

@@ -24,9 +24,10 @@ struct ChangeDraft: Step {
         try context.raiseVersion(to: leastVersion)
         var open: [Table] = []
         switch (change, try context.value(for: name.key) as StoredDraft?) {
-        case (.begin(let table), nil):
+        case (.begin(var table), nil):
             guard try context.rows.count(in: RowKeys.all(.draft)) < Table.countLimit else { break }
             context.addsData = true
+            try FindSharding.settle(for: &table, in: context)
             try store(table, in: context)
             open = [table]
         case (.renew, .open(let table, let time)):

@@ -14,9 +14,15 @@ struct DraftInstallation {
 
     private var calls: Calls { drafts.calls }
 
-    /// Counts before it looks at the catalogue. If the draft is not the table by then, no client has changed the count.
     func run() {
-        gatherAll(Array(0..<calls.limits.shardCount)) {
+        drafts.findSharding { result in
+            if let sharding = result.value(else: completion) { count(in: sharding.shards) }
+        }
+    }
+
+    /// Counts before it looks at the draft. If that is not the table by then, no client has changed the count.
+    private func count(in shards: [Int]) {
+        gatherAll(shards) {
             calls.send(Measure(spaces: [name.id]), to: .shard($0), then: $1)
         } then: { result in
             guard let sizes = result.value(else: completion) else { return }

@@ -27,7 +27,8 @@ final class DraftLoad {
         drafts.renew(name) { [self] result in
             guard let (table, version) = result.value(else: completion) else { return }
             do throws(TableError) {
-                try writeSlice(of: table.schema, for: Errand(calls, version: version, deadline: deadline))
+                let errand = Errand(calls, version: version, sharding: table.schema.sharding, deadline: deadline)
+                try writeSlice(of: table.schema, for: errand)
             } catch {
                 completion(.failure(.failed(.refused(error))))
             }

@@ -17,7 +17,8 @@ struct Drafts {
         case .findSource(let table):
             calls.send(FindSource(table: table), to: .catalogue) { next($0.map { .source($0) }) }
         case .begin(let definition):
-            let table: Table = definition.withIDs(from: &calls.generator)
+            var table: Table = definition.withIDs(from: &calls.generator)
+            table.schema.sharding = Sharding(count: calls.limits.shardCount)
             let name: DraftName = DraftName(table: table.schema.name, id: table.schema.id)
             send(.begin(table), of: name) { result in
                 guard let excerpt = result.value(else: next) else { return }
@@ -44,16 +45,28 @@ struct Drafts {
         }
     }
 
+    /// Passes the sharding of a draft, which may be closed by now.
+    func findSharding(then next: @escaping Completion<Sharding>) {
+        calls.send(FindSharding(), to: .catalogue) { next($0.map { $0 ?? .standard }) }
+    }
+
     /// Removes the rows that closed and abandoned drafts have left, for as long as that makes progress.
     func tidy(after finished: [Fence] = [], then next: @escaping Ending) {
         calls.send(TidyDrafts(finished: finished), to: .catalogue) { result in
             guard case .success(let fences) = result else { return next(result.setback) }
             gather(fences) {
-                $0.spreadDespiteLoss(through: calls, then: $1)
+                spread($0, then: $1)
             } then: { (results: [Result<[Done], Setback>]) in
                 let finished = zip(fences, results).filter { $0.1.setback == nil }.map(\.0)
                 if finished.isEmpty { next(results.first?.setback) } else { tidy(after: finished, then: next) }
             }
+        }
+    }
+
+    private func spread(_ fence: Fence, then next: @escaping Completion<[Done]>) {
+        findSharding { result in
+            guard let sharding = result.value(else: next) else { return }
+            fence.spreadDespiteLoss(over: sharding, through: calls, then: next)
         }
     }
 

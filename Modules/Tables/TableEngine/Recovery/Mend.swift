@@ -20,6 +20,8 @@ struct Mend: Step {
     /// For a shard, the version with the new indexes. For the catalogue, the latest version of any shard.
     let version: Int
     let isOfCatalogue: Bool
+    /// The sharding for a catalogue that has lost its state, and all tables and drafts.
+    var setting: Sharding = .standard
 
     func run(in before: StepContext) throws(GroupFailure) -> Bool {
         switch loss {
@@ -32,7 +34,9 @@ struct Mend: Step {
         }
         let context = try StepContext(before.rows, at: before.time, limits: before.limits)
         let generation = try lastGeneration(in: context.rows)
+        let sharding = isOfCatalogue ? try remainingSharding(in: context) ?? setting : .standard
         try context.changeState { state in
+            state.sharding = sharding
             state.version = max(state.version, before.state.version, version) + (isOfCatalogue ? Self.lostVersions : 0)
             state.generation = max(state.generation, generation)
         }
@@ -40,6 +44,10 @@ struct Mend: Step {
             _ = try AdmitLoss(ranges: loss.ranges, consent: .all, leastVersion: 0).run(in: context)
         }
         return true
+    }
+
+    private func remainingSharding(in context: StepContext) throws(GroupFailure) -> Sharding? {
+        try context.rows.skippingLoss { () throws(GroupFailure) in try FindSharding().run(in: context) }.value
     }
 
     /// Finds the generation of the receipts that are left. They would stay if a lost state began again with 0.
@@ -60,6 +68,7 @@ extension Mend {
         loss = try buffer.unpack() ? .earlierState(draft: buffer.unpack()) : .gaps(buffer.unpack())
         version = try buffer.unpack()
         isOfCatalogue = try buffer.unpack()
+        setting = try buffer.unpack()
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -67,6 +76,6 @@ extension Mend {
         case .gaps(let gaps): buffer.pack(false, gaps)
         case .earlierState(let draft): buffer.pack(true, draft)
         }
-        buffer.pack(version, isOfCatalogue)
+        buffer.pack(version, isOfCatalogue, setting)
     }
 }

@@ -1,5 +1,6 @@
 import RowGroups
 import StateMachines
+import TableItems
 
 /// Makes a group work again that has lost rows. It may end at any point, and can then be repeated.
 struct Recovery {
@@ -9,7 +10,16 @@ struct Recovery {
     func serve(_ work: RecoveryRequest.Work, then next: @escaping Completion<RecoveryReport>) {
         switch work {
         case .search(let start, let consent):
-            search(from: start, with: consent, then: next)
+            search(from: start, with: consent) { result in
+                guard group == .catalogue, case .success(var report) = result, report.next == nil else {
+                    return next(result)
+                }
+                surveyShards { result in
+                    guard let count = result.value(else: next) else { return }
+                    report.shardCount = count
+                    next(.success(report))
+                }
+            }
         case .goBack(let draft):
             accept(.earlierState(draft: draft), with: .all) { result in
                 guard let report = result.value(else: next) else { return }
@@ -17,7 +27,10 @@ struct Recovery {
             }
         case .rebuildIndexes:
             mendCatalogue(.gaps([])) { result in
-                if result.value(else: next) != nil { mendShards(then: next) }
+                guard result.value(else: next) != nil else { return }
+                surveyShards { result in
+                    if let count = result.value(else: next) { mendShards(count: count, then: next) }
+                }
             }
         }
     }
@@ -75,28 +88,43 @@ struct Recovery {
             AdmitLoss(ranges: ranges, consent: consent, leastVersion: calls.latestVersion), to: .catalogue, then: next)
     }
 
+    /// Learns the latest version of any shard, and passes the number of shards that tables have or had. It asks all
+    /// that can exist, because a catalogue can lose its sharding with its tables, and then take a narrower one.
+    private func surveyShards(then next: @escaping Completion<Int>) {
+        gatherAll(Sharding.widest.shards) { (shard, isUsed: @escaping Completion<Bool>) in
+            // A shard that refuses a version tells its own.
+            calls.send(ListSpaces(), to: .shard(shard), version: 0) { result in
+                if case .failure(.outdated) = result { return isUsed(.success(true)) }
+                isUsed(result.isLoss ? .success(true) : result.map { !$0.isEmpty })
+            }
+        } then: { (result: Result<[Bool], Setback>) in
+            guard let areUsed = result.value(else: next) else { return }
+            var count = 1
+            while areUsed[count...].contains(true) { count *= 2 }
+            calls.send(FindSharding(), to: .catalogue) { [count] result in
+                next(result.isLoss ? .success(count) : result.map { max(count, $0?.count ?? calls.limits.shardCount) })
+            }
+        }
+    }
+
     /// Gives the catalogue a later version than any shard has, so that its fence ends the tables in all caches.
     private func mendCatalogue(_ loss: Mend.Loss, then next: @escaping Completion<RecoveryReport>) {
-        gatherAll(Array(0..<calls.limits.shardCount)) { (shard, told: @escaping Completion<Done>) in
-            // A shard that refuses a version tells its own.
-            calls.send(Measure(spaces: []), to: .shard(shard), version: 0) { result in
-                if case .failure(.outdated) = result { return told(.success(Done())) }
-                told(result.isLoss ? .success(Done()) : result.map { _ in Done() })
-            }
-        } then: { (result: Result<[Done], Setback>) in
+        surveyShards { result in
             guard result.value(else: next) != nil else { return }
-            calls.send(Mend(loss: loss, version: calls.latestVersion, isOfCatalogue: true), to: .catalogue) {
+            let setting = Sharding(count: calls.limits.shardCount)
+            let step = Mend(loss: loss, version: calls.latestVersion, isOfCatalogue: true, setting: setting)
+            calls.send(step, to: .catalogue) {
                 next($0.map { _ in RecoveryReport(isAccepted: true) })
             }
         }
     }
 
     /// Replaces all indexes, and gives each shard their version.
-    private func mendShards(then next: @escaping Completion<RecoveryReport>) {
+    private func mendShards(count: Int, then next: @escaping Completion<RecoveryReport>) {
         admit([.all], with: .all) { result in
             guard let admission = result.value(else: next) else { return }
             guard let version = admission.version else { return next(.failure(.malformed)) }
-            gatherAll(Array(0..<calls.limits.shardCount)) { (shard, mended: @escaping Completion<Bool>) in
+            gatherAll(Array(0..<count)) { (shard, mended: @escaping Completion<Bool>) in
                 calls.send(
                     Mend(loss: .gaps([]), version: version, isOfCatalogue: false), to: .shard(shard), then: mended)
             } then: { (result: Result<[Bool], Setback>) in

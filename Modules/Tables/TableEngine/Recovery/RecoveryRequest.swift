@@ -38,6 +38,8 @@ package struct RecoveryReport: Equatable, Sendable {
     package var isAccepted: Bool = false
     /// Where the search goes on, if it does.
     package var next: ByteBuffer?
+    /// At the end of the catalogue's search, the number of shards to search.
+    package var shardCount: Int?
 }
 
 extension RecoveryRequest.Consent: Packable {

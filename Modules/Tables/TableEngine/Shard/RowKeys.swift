@@ -103,6 +103,10 @@ enum RowKeys {
     }
 }
 
+extension Sharding {
+    func shard(ofRow key: ByteBuffer) -> Int { shard(ofHash: RowKeys.hash(inRow: key)) }
+}
+
 extension KeyRange: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(start: buffer.unpack(), end: buffer.unpack())

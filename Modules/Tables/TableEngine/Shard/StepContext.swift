@@ -8,21 +8,30 @@ final class StepContext {
     /// The first row of each group.
     struct State: Packable {
         private static let format: Int = 1
+        /// The same, followed by a sharding other than the standard one.
+        private static let shardedFormat: Int = 2
 
         /// The catalogue's version. A shard refuses steps that were planned under an earlier one.
         var version: Int = 0
         /// The generation that new receipts join, and when it has begun.
         var generation: UInt64 = 0
         var generationTime: UInt64 = 0
+        /// In the catalogue, that of all tables.
+        var sharding: Sharding = .standard
 
         init() {}
 
         init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-            guard try buffer.unpack() == Self.format else { throw .invalid("format") }
+            let format: Int = try buffer.unpack()
+            guard format == Self.format || format == Self.shardedFormat else { throw .invalid("format") }
             (version, generation, generationTime) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
+            if format == Self.shardedFormat { sharding = try buffer.unpack() }
         }
 
-        func encode(into buffer: inout ByteBuffer) { buffer.pack(Self.format, version, generation, generationTime) }
+        func encode(into buffer: inout ByteBuffer) {
+            buffer.pack(sharding == .standard ? Self.format : Self.shardedFormat, version, generation, generationTime)
+            if sharding != .standard { buffer.pack(sharding) }
+        }
     }
 
     private static let stateKey: ByteBuffer = RowKeys.key(.state)

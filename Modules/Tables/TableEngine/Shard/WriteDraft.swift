@@ -130,14 +130,14 @@ struct WriteDraft {
             let before = RowKeys.entry(for: old, in: index, of: schema)
             let after = RowKeys.entry(for: new, in: index, of: schema)
             guard before?.item != after?.item else { continue }
-            let shard: Int = context.limits.shard(ofRow: row)
+            let shard: Int = schema.sharding.shard(ofRow: row)
             if let after {
                 let value: ByteBuffer = StoredItem(after.item, stamp: context.rows.seed).packed
-                addEntry(after.row, value, isOwn: context.limits.shard(ofRow: after.row) == shard)
+                addEntry(after.row, value, isOwn: schema.sharding.shard(ofRow: after.row) == shard)
             }
             if let before, before.row != after?.row || PlantedBug.entryRemovalWinsTie.isPlanted {
                 entryBytes += before.item.byteCount
-                addEntry(before.row, nil, isOwn: context.limits.shard(ofRow: before.row) == shard)
+                addEntry(before.row, nil, isOwn: schema.sharding.shard(ofRow: before.row) == shard)
             }
         }
         guard let expiry = schema.expiry else { return }

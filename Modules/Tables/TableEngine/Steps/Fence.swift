@@ -22,15 +22,14 @@ struct Fence: Step, Equatable, Sendable {
     }
 
     /// Brings the fence to all shards.
-    func spread(through calls: Calls, then next: @escaping Completion<[Done]>) {
-        gatherAll(Array(0..<calls.limits.shardCount), each: { send(to: $0, through: calls, then: $1) }, then: next)
+    func spread(over sharding: Sharding, through calls: Calls, then next: @escaping Completion<[Done]>) {
+        gatherAll(sharding.shards, each: { send(to: $0, through: calls, then: $1) }, then: next)
     }
 
     /// Does the same for a table that is gone, which no lost page may hold up. Rows that cannot be removed now are left
     /// to the shard's ``Recovery``.
-    func spreadDespiteLoss(through calls: Calls, then next: @escaping Completion<[Done]>) {
-        gatherAll(
-            Array(0..<calls.limits.shardCount), each: { sendDespiteLoss(to: $0, through: calls, then: $1) }, then: next)
+    func spreadDespiteLoss(over sharding: Sharding, through calls: Calls, then next: @escaping Completion<[Done]>) {
+        gatherAll(sharding.shards, each: { sendDespiteLoss(to: $0, through: calls, then: $1) }, then: next)
     }
 
     private func sendDespiteLoss(to shard: Int, through calls: Calls, then next: @escaping Completion<Done>) {

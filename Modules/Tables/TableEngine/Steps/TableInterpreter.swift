@@ -44,6 +44,7 @@ enum StepKind: Int {
     case listSpaces = 21
     case findOrphans = 22
     case readRest = 23
+    case findSharding = 24
 
     /// Whether the step runs even if the group's state is lost.
     var expectsLoss: Bool { self == .findGaps || self == .mend || self == .readRest }
@@ -118,6 +119,7 @@ package enum TableInterpreter {
         case .listSpaces: try run(ListSpaces.self)
         case .findOrphans: try run(FindOrphans.self)
         case .readRest: try run(ReadRest.self)
+        case .findSharding: try run(FindSharding.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")

@@ -14,16 +14,21 @@ package final class IdealTables {
     package var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
     /// The table of each collision.
     package private(set) var collisions: [String] = []
+    /// The setting of each node that has reported another number of shards.
+    private(set) var overruledSettings: [Int] = []
     /// The failures of the last round of visits.
     private(set) var failedVisits: [TableGroup: GroupFailure] = [:]
     private let limits: TableLimits
-    private let planes: [TablePlane]
+    let planes: [TablePlane]
     private var generator: SeededGenerator = SeededGenerator(seed: 1)
     private(set) var now: Instant = .zero
 
-    package init(limits: TableLimits = TableLimits()) {
+    /// Creates two nodes. Node 1 may have a lower setting for the number of shards.
+    package init(limits: TableLimits = TableLimits(), secondShardCount: Int? = nil) {
         self.limits = limits
-        planes = [2, 3].map { TablePlane(limits: limits, seed: $0) }
+        var second = limits
+        second.shardCount = secondShardCount ?? limits.shardCount
+        planes = [TablePlane(limits: limits, seed: 2), TablePlane(limits: second, seed: 3)]
     }
 
     /// Performs a request at node 0 or 1, and all that follows from it.
@@ -60,6 +65,8 @@ package final class IdealTables {
                     failedVisits[group] = if case .failure(let failure) = result { failure } else { nil }
                 case .reportCollision(let table):
                     collisions.append(table)
+                case .reportShards(_, let setting):
+                    overruledSettings.append(setting)
                 case .perform(let request, let group, let call):
                     let outcome: GroupOutcome = intercept(request, group) ?? run(request, on: group)
                     plane.receive(.answered(outcome, call: call), at: now, into: &effects)

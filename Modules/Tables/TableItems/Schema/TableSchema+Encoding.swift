@@ -3,10 +3,22 @@ import StateMachines
 extension TableSchema: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (id, name, key) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
-        (indexes, expiry) = try (buffer.unpack(), buffer.unpack())
+        indexes = try buffer.unpack()
+        let flags = try buffer.decodeCount(limit: 3, "flags")
+        if flags & 1 != 0 { expiry = try ExpirySchema(decoding: &buffer) }
+        if flags & 2 != 0 {
+            sharding = try buffer.unpack()
+            guard sharding != .standard else { throw .invalid("shards") }
+        }
     }
 
-    package func encode(into buffer: inout ByteBuffer) { buffer.pack(id, name, key, indexes, expiry) }
+    /// Release 0.5 rejects the second flag, so it never looks for an item in the wrong shard.
+    package func encode(into buffer: inout ByteBuffer) {
+        let flags: Int = (expiry == nil ? 0 : 1) | (sharding == .standard ? 0 : 2)
+        buffer.pack(id, name, key, indexes, flags)
+        expiry?.encode(into: &buffer)
+        if sharding != .standard { sharding.encode(into: &buffer) }
+    }
 }
 
 extension IndexSchema: Packable {

@@ -7,6 +7,8 @@ package struct TableSchema: Equatable, Sendable {
     package let key: KeySchema
     package var indexes: [IndexSchema]
     package var expiry: ExpirySchema?
+    /// The catalogue sets it, and it never changes.
+    package var sharding: Sharding = .standard
 
     package init(name: String, key: KeySchema, indexes: [IndexSchema] = []) {
         (self.name, self.key, self.indexes) = (name, key, indexes)

@@ -23,7 +23,8 @@ extension Invariant {
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
-        .tablesAreRestoredWhole, .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
+        .tablesAreRestoredWhole, .firstTableFixesShards,
+        .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
         .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
@@ -188,6 +189,8 @@ extension Invariant {
         "indexesEqualTables", "in the end each index has exactly the entries of its table")
     package static let tablesAreRestoredWhole: Invariant = Invariant(
         "tablesAreRestoredWhole", "a restore replaces a table by a whole one at one instant, and undoes no later write")
+    package static let firstTableFixesShards: Invariant = Invariant(
+        "firstTableFixesShards", "all tables and nodes use the number of shards of the first table or draft")
     package static let tablesLeaveNothing: Invariant = Invariant(
         "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
     package static let jobsAreTakenOnce: Invariant = Invariant(

@@ -158,6 +158,7 @@ extension PlantedBug {
             .execIgnoresWatch, .followerRepeatsCommands:
             .tables
         case .newerWriterLeavesFence: .lateFence
+        case .laterTableChoosesShards, .nodeUsesOwnShardCount: .shardSettings
         case .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion: .loss
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:

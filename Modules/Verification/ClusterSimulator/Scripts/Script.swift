@@ -104,6 +104,8 @@ package enum Script: String, CaseIterable, Sendable {
     case tables
     /// Nodes with different schemas write an item before the fence of a new index arrives (``FenceScript``).
     case lateFence
+    /// Nodes with different settings for the number of shards create and use tables (``ShardingScript``).
+    case shardSettings
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
     case loss
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
@@ -125,6 +127,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .lastDisk: LastDiskDrill(seed: seed).run()
         case .tables: TableDrill(seed: seed).run()
         case .lateFence: FenceScript().run()
+        case .shardSettings: ShardingScript(seed: seed).run()
         case .loss: LossDrill(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
@@ -207,7 +210,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .earlyExpiry, .cache:
+            .shardSettings, .earlyExpiry, .cache:
             break
         }
     }

@@ -26,7 +26,7 @@ final class TableClients {
     init(in cluster: any TableCluster, longestPause: Int64, seed: UInt64) {
         (self.longestPause, generator) = (longestPause, SeededGenerator(seed: seed ^ 0x7ab1e5))
         isMoving = generator.chance(1, in: 4)
-        nodes = TableNodes(in: cluster, seed: generator.next())
+        nodes = TableNodes(in: cluster, settingsDiffer: true, seed: generator.next())
         administrator = TableAdministrator(of: nodes, seed: generator.next())
         restorer = TableRestorer(of: nodes, longestPause: longestPause, seed: generator.next())
     }
@@ -46,6 +46,7 @@ final class TableClients {
 
     /// Judges the replies before some time.
     func judge(before end: Int64) throws(Violation) {
+        if let violation = nodes.violation, end == .max { throw violation }
         if let violation = violation ?? administrator.violation ?? restorer.violation, end == .max { throw violation }
         for workers in forks { try workers.judge(before: end) }
         var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import GroupKinds
+import Histories
 import RedisCommands
 import RowGroups
 import StateMachines
@@ -14,6 +15,7 @@ final class TableNodes {
     private static let databases: DatabaseLimits = DatabaseLimits(
         valueBytes: 1 << 20, time: .seconds(1), clocks: .stopped)
 
+    /// Its number of shards is the highest setting of any process.
     private(set) var limits: TableLimits = TableLimits()
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
@@ -23,14 +25,20 @@ final class TableNodes {
     unowned let cluster: any TableCluster
     /// What each run of the empty program has counted. Its output is its number.
     private(set) var censuses: [ShardCensus] = []
+    private(set) var violation: Violation?
+    /// Whether processes differ in their setting for the number of shards.
+    private let settingsDiffer: Bool
+    private var firstTable: Table?
     private var generator: SeededGenerator
     private var planes: [Int: (life: UInt32, plane: TablePlane, timer: Instant?)] = [:]
     private var requests: [(node: Int, life: UInt32, next: (TableOutcome) -> Void)?] = []
 
-    init(in cluster: any TableCluster, seed: UInt64) {
+    init(in cluster: any TableCluster, settingsDiffer: Bool = false, seed: UInt64) {
+        self.settingsDiffer = settingsDiffer
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
         isUpgrading = generator.chance(1, in: 4)
-        limits.shardCount = 2 + Int(generator.below(4))
+        limits.shardCount = 2 << generator.below(settingsDiffer ? 3 : 2)
+        if settingsDiffer, generator.chance(1, in: 32) { limits.shardCount = Sharding.standard.count }
         limits.draftAge = 2000 << generator.below(6)
         limits.batchItems = 1 << generator.below(6)
         limits.batchIntents = 1 << generator.below(8)
@@ -83,10 +91,24 @@ final class TableNodes {
         return try interpreters.run(program, on: rows, of: GroupKind(name: group), at: time)
     }
 
+    private func makePlane() -> TablePlane {
+        var own = limits
+        if settingsDiffer, generator.chance(1, in: 3) { own.shardCount = max(own.shardCount >> generator.below(3), 1) }
+        return TablePlane(limits: own, seed: generator.next())
+    }
+
+    private func checkShards(of table: Table) {
+        guard let first = firstTable else { return firstTable = table }
+        guard table.shardCount != first.shardCount else { return }
+        violation = Violation(
+            .firstTableFixesShards,
+            "\(table.schema.name) has \(table.shardCount) shards, and \(first.schema.name) had \(first.shardCount)")
+    }
+
     /// Passes an event to a process, or with `nil` the time.
     private func deliver(_ event: TableEvent?, to node: Int, life: UInt32) {
         guard cluster.life(of: node) == life else { return }
-        if planes[node]?.life != life { planes[node] = (life, TablePlane(limits: limits, seed: generator.next()), nil) }
+        if planes[node]?.life != life { planes[node] = (life, makePlane(), nil) }
         guard let (_, plane, timer) = planes[node] else { return }
         plane.limitOutputs(true)
         var effects: Effects<TableEffect> = Effects()
@@ -103,10 +125,11 @@ final class TableNodes {
                 guard let request = requests[Int(client)].take() else {
                     preconditionFailure("request \(client) has two outcomes")
                 }
+                if case .success(.table(let table, _)) = outcome { checkShards(of: table) }
                 request.next(outcome)
             case .endVisit(let group, let result):
                 endVisit(group, result, node)
-            case .reportCollision:
+            case .reportCollision, .reportShards:
                 break
             case .perform(let request, let group, let call):
                 cluster.perform(request, on: group, at: node) { [unowned self] in
