@@ -112,17 +112,19 @@ import Testing
         #expect(result == "draft" && node.sent(.load).map { $0.body.readableBytes / 400_000 } == [3, 1, 2, 2])
     }
 
-    @Test func `a visit ends although items keep expiring`() throws {
+    @Test func `a visit ends although items keep expiring, and asks for the next one at once`() throws {
         shop.write([put("p=a t=1799999999")])
         try node.handle([.visitIsDue(.shard(2))], at: .prepare) { _ in
             .answer(Prepare.Answer.ended([.done(report: true.packed)]))
         }
         #expect(node.sent(.prepare).count == 64)
+        #expect(node.lastVisit == .success(.zero))
     }
 
     @Test func `a visit finishes many old records in several steps`() throws {
         try shop.run { for id: UInt64 in 0..<300 { try Record(time: 0, shards: []).store(as: id, in: $0) } }
         try node.handle([.visitIsDue(.shard(0))])
+        #expect(node.lastVisit == .success(nil))
         #expect(try shop.census() == [.record: 300 - Tidy.attemptLimit])
     }
 }

@@ -24,6 +24,7 @@ final class FaultyNode {
     var roundLimit: Int = 100
     /// The steps that the last events have caused. Those of a round were on their way together.
     private(set) var rounds: [[Sent]] = []
+    private(set) var lastVisit: VisitResult?
     private var now: Instant = .zero
 
     init(shards: Int = 4) {
@@ -59,6 +60,7 @@ final class FaultyNode {
             rounds.append([])
             for effect in effects.takeAll() {
                 if case .reply(let outcome, _) = effect { outcomes.append(outcome) }
+                if case .endVisit(_, let result) = effect { lastVisit = result }
                 guard case .perform(let request, let group, let call) = effect else { continue }
                 let step = try read(request, for: group)
                 rounds[rounds.count - 1].append(step)

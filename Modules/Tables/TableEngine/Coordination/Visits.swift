@@ -14,18 +14,20 @@ struct Visits {
     private var calls: Calls { catalogue.calls }
 
     func visit(_ group: TableGroup, then next: @escaping (VisitResult) -> Void) {
-        func end(with setback: Setback?) { next(setback.map { .failure($0.cause) } ?? .success(nil)) }
+        var wait: Duration?
+        func end(with setback: Setback?) { next(setback.map { .failure($0.cause) } ?? .success(wait)) }
         switch group {
         case .catalogue:
             forEachTable(of: LookUp(findsWork: true), catalogue.complete) { setback in
                 Drafts(catalogue: catalogue).tidy { end(with: setback ?? $0) }
             }
         case .shard(let shard):
-            tidy(shard, then: end)
+            tidy(shard, ifBehind: { wait = .zero }, then: end)
         }
     }
 
-    private func tidy(_ shard: Int, then next: @escaping Ending) {
+    /// Calls `ifBehind` if it leaves expired items to the next visit.
+    private func tidy(_ shard: Int, ifBehind: @escaping () -> Void, then next: @escaping Ending) {
         calls.send(Tidy(finished: calls.takeFinished(in: shard)), to: .shard(shard)) { result in
             guard case .success(let found) = result else { return next(result.setback) }
             // Intents and records name their shards, so any sharding will do.
@@ -37,28 +39,34 @@ struct Visits {
                 gatherEndings(Array(zip(found.committed, found.shards))) {
                     errand.finish(Attempt(home: shard, id: $0.0), in: $0.1, then: $1)
                 } then: { setback in
-                    if setback == nil, found.committed.count == Tidy.attemptLimit { return tidy(shard, then: next) }
-                    expire(found.expiring, in: shard) { next(settled.setback ?? setback ?? $0) }
+                    if setback == nil, found.committed.count == Tidy.attemptLimit {
+                        return tidy(shard, ifBehind: ifBehind, then: next)
+                    }
+                    expire(found.expiring, in: shard, ifBehind: ifBehind) { next(settled.setback ?? setback ?? $0) }
                 }
             }
         }
     }
 
-    private func expire(_ spaces: [UInt64], in shard: Int, then next: @escaping Ending) {
+    private func expire(_ spaces: [UInt64], in shard: Int, ifBehind: @escaping () -> Void, then next: @escaping Ending)
+    {
         guard !spaces.isEmpty else { return next(nil) }
         forEachTable(of: LookUp(spaces: spaces)) { table, version, next in
-            expire(table.schema, at: version, in: shard, batches: Self.batchLimit, then: next)
+            expire(table.schema, at: version, in: shard, batches: Self.batchLimit) { result in
+                if case .success(true) = result { ifBehind() }
+                next(result.setback)
+            }
         } then: {
             next($0)
         }
     }
 
     private func expire(
-        _ schema: TableSchema, at version: Int, in shard: Int, batches: Int, then next: @escaping Ending
+        _ schema: TableSchema, at version: Int, in shard: Int, batches: Int, then next: @escaping Completion<Bool>
     ) {
         Transaction.run(.expire(schema), in: shard, for: Errand(calls, version: version, sharding: schema.sharding)) {
             (result: Result<Bool, Setback>) in
-            guard case .success(true) = result, batches > 1 else { return next(result.setback) }
+            guard case .success(true) = result, batches > 1 else { return next(result) }
             expire(schema, at: version, in: shard, batches: batches - 1, then: next)
         }
     }
