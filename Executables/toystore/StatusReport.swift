@@ -17,7 +17,7 @@ struct StatusReport {
     func text(for screen: Screen) -> String {
         let warnings = (notes + problems + clocks).split(separator: "\n")
         let usage = UsageReport(rows: status.usage ?? [])
-        let rest: String = usage.section(for: screen) + usage.omission + transfers(for: screen)
+        let rest: String = usage.section(for: screen) + usage.omission + usage.shards + transfers(for: screen)
         return screen.wrapped(header) + "\n" + members(for: isWide ? Screen(hasColours: screen.hasColours) : screen)
             + screen.wrapped(warnings.map { screen.styled(String($0), .warning) + "\n" }.joined())
             + rest

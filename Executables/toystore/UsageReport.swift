@@ -1,5 +1,6 @@
 import NodeCore
 import ProcessOutput
+import StateMachines
 
 /// The requests and the sizes of atomic databases and tables, formatted as a table.
 struct UsageReport {
@@ -21,6 +22,12 @@ struct UsageReport {
         }
         return table.text(for: screen)
     }
+
+    static func line(forShards count: Int?) -> String {
+        count.map { "The tables share \(Wording.count($0, "shard")).\n" } ?? ""
+    }
+
+    var shards: String { Self.line(forShards: rows.compactMap(\.shards).first) }
 
     /// A line that says that there may be further tables, if a node would not report them.
     var omission: String {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: promise
 # Exports and backups have every item of a table, and backups its definition. An import names a bad line. A restore
-# neither merges nor revives a table, and one that is interrupted leaves no table.
+# neither merges nor revives a table, and one that is interrupted leaves no table. It changes the number of shards.
 # shellcheck source=Tests/BlackBox/lib/tables.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
 require_aws_clients
@@ -11,7 +11,8 @@ export TOYSTORE_TIMEOUT=30s TOYSTORE_REAP_EVERY=1h
 
 new_port
 other_port=$port
-start other --port "$port" --data-dir other --partitions 16
+start other --port "$port" --data-dir other --partitions 16 --table-shards 1
+cluster_options+=(--table-shards 128)
 start_cluster 2 0
 says other '^ready ' 60
 other() { "$toystore" "$@" --node "127.0.0.1:$other_port"; }
@@ -22,6 +23,7 @@ succeeds "${client[@]}" show orders large empty
 mv out original
 prints '^orders +p, s +40 .* ends +local, global$' "$toystore" tables
 prints '"items" : 40' "$toystore" tables --json
+prints '"shards" : 128' "$toystore" tables --json
 prints '^exported 40 items$' "$toystore" export --table orders orders.gz
 refused 2 exists "$toystore" export --table orders orders.gz
 refused 1 'there is no table absent' "$toystore" export --table absent absent
@@ -61,6 +63,9 @@ grep -q '^table orders was restored' out || fail "one table has stopped the next
 succeeds other restore backup
 succeeds "${client[@]}" show orders large empty
 diff original out | cut -c -200 || fail "the restored tables differ"
+prints '^The tables share 1 shard\.$' other tables
+has_one_shard() { other status | grep 'share 1 shard'; }
+eventually has_one_shard
 
 succeeds "${client[@]}" delete orders
 prints 'orders was left alone, because it was restored and deleted' other restore backup
@@ -114,9 +119,11 @@ prints '^orders +p, s +40 .* ends +local, global$' other tables
 succeeds tar xf "$root/Tests/EarlierReleases/table-data-directory.tar.gz"
 new_port
 other_port=$port
-start rows --port "$port" --data-dir rows
+start rows --port "$port" --data-dir rows --table-shards 2
 says rows '^ready ' 60
 has orders orders.gz
 prints '^orders +p, s +40 .* ends +local, global$' other tables
+prints 'share 64 shards' other tables
+says rows 'table-shards 2 has no effect.* at 64' 10
 refused 1 '^toystore: the backup lacks these tables: large' other restore second --revive
 echo "tables are exported, imported, backed up and restored"

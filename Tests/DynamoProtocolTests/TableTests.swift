@@ -14,7 +14,7 @@ import Testing
         client.expect("PutItem", "Item:\(book(1))")
         client.expect(
             "DescribeTable", "",
-            "…'arn:aws:dynamodb:north:000000000000:table/books'…ItemCount:1,TableSizeBytes:5,PendingIntents:0…\(Client.keys)}"
+            "…'arn:aws:dynamodb:north:000000000000:table/books'…ItemCount:1,TableSizeBytes:5,PendingIntents:0…ShardCount:4…\(Client.keys)}"
         )
         client.refuses("CreateTable", [Client.table(): "already exists"], as: "ResourceInUse")
         client.refuses("UpdateTable", ["": "at least one", units: "Neither", "BillingMode:'PROVISIONED'": "both"])

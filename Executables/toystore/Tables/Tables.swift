@@ -35,6 +35,8 @@ struct Tables: Verb {
         let bytes: UInt64?
         /// What is kept for retries. Also absent while a member runs release 0.5.
         let receiptBytes: UInt64?
+        /// The same for all tables. Absent at a node of release 0.5.
+        let shards: Int?
         let indexes: [Index]
         /// The attribute of the time to live. Absent if that is off.
         let ttl: String?
@@ -44,6 +46,7 @@ struct Tables: Verb {
             func number(_ name: String) -> UInt64? { definition.table[name].flatMap { UInt64($0.description) } }
             (self.name, keys, items, bytes) = (name, definition.keyNames, number("ItemCount"), number("TableSizeBytes"))
             receiptBytes = number("ReceiptBytes")
+            shards = number("ShardCount").map { Int(clamping: $0) }
             indexes = ["Local", "Global"].flatMap { kind -> [Index] in
                 definition.table[kind + "SecondaryIndexes"]?.elements.map { Index($0, isGlobal: kind == "Global") }
                     ?? []
@@ -82,6 +85,7 @@ struct Tables: Verb {
             optional: ["RECEIPTS", "TTL", "KEYS"])
         for row in rows { table.add(row.cells) }
         let notes: [String] = rows.filter(\.restoreIsIncomplete).map { "the restore of \($0.name) is incomplete\n" }
-        try console.write(table.text(for: console.screen) + notes.joined())
+        let shards = UsageReport.line(forShards: rows[0].shards)
+        try console.write(table.text(for: console.screen) + shards + notes.joined())
     }
 }

@@ -20,6 +20,8 @@ package struct DataUsage: Hashable, Sendable, Codable {
     /// The number of keys or items. Like ``bytes``, which is an estimate, it is absent if it is not known.
     package var items: Int?
     package var bytes: Int?
+    /// The number of shards of a table, once it is measured.
+    package var shards: Int?
 
     package init(_ kind: Kind, name: String) {
         self.kind = kind
@@ -55,5 +57,6 @@ package struct DataUsage: Hashable, Sendable, Codable {
         if let latency = other.p99Microseconds { p99Microseconds = max(latency, p99Microseconds ?? 0) }
         items = items ?? other.items
         bytes = bytes ?? other.bytes
+        shards = shards ?? other.shards
     }
 }

@@ -103,7 +103,7 @@ final class SizeCache: Sendable {
     private func measure(tables names: ArraySlice<String>, in round: CountdownLatch) {
         guard let name = names.first else { return round.countDown() }
         tables.perform(.describe(name, withSizes: true), on: eventLoop) { outcome in
-            guard case .success(.table(_, let sizes)) = outcome, let size = sizes?.first else {
+            guard case .success(.table(let table, let sizes)) = outcome, let size = sizes?.first else {
                 self.state.withLock { state in
                     for name in names { state.tables[name] = DataUsage(.table, name: name) }
                 }
@@ -112,6 +112,7 @@ final class SizeCache: Sendable {
             self.state.withLock { state in
                 state.tables[name]?.items = size.itemCount
                 state.tables[name]?.bytes = size.byteCount
+                state.tables[name]?.shards = table.shardCount
             }
             self.measure(tables: names.dropFirst(), in: round)
         }

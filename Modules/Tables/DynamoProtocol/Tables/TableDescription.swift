@@ -25,6 +25,7 @@ struct TableDescription {
             writeSize(at: 0, as: "TableSizeBytes", to: &json)
             json.write("PendingIntents", literal: sizes?.reduce(0) { $0 + $1.intentCount })
             json.write("ReceiptBytes", literal: sizes?.first?.receiptBytes)
+            json.write("ShardCount", literal: table.shardCount)
             json.object("BillingModeSummary") { json in
                 json.write("BillingMode", settings.billingMode)
                 if settings.isOnDemand { json.write("LastUpdateToPayPerRequestDateTime", literal: created) }
