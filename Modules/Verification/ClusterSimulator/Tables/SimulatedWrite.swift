@@ -25,7 +25,7 @@ final class SimulatedWrite {
     }
 
     /// Sends a further try, and passes whether it has got a result.
-    func send(to nodes: TableNodes, then next: @escaping (Bool) -> Void) {
+    func send(to nodes: TableNodes, at node: Int? = nil, then next: @escaping (Bool) -> Void) {
         let (number, digest): (Int, ByteBuffer) = (tries.count, actions[0].writer.packed)
         let invocation: RequestName = RequestName(digest: digest, .invocation(isRetry: number > 0))
         let name: RequestName? =
@@ -46,7 +46,7 @@ final class SimulatedWrite {
             }
             return [.write(all, name: name)]
         }
-        nodes.send(request) { [unowned self, unowned nodes] outcome in
+        nodes.send(request, to: node) { [unowned self, unowned nodes] outcome in
             tries[number] = (nodes.cluster.now, outcome.firstResult)
             next((try? outcome.firstResult.get()) != nil)
         }

@@ -78,6 +78,7 @@ final class TableClients {
             case _ where isMoving: get(names, then: waiting { [unowned self] _ in scheduleTurn() })
             case 0 where !nodes.isUpgrading && generator.chance(1, in: 3):
                 fork(on: names.prefix(1 + Int(generator.below(2))))
+            case 1 where generator.chance(1, in: 3): crowd(names[0])
             case 0..<5: send(drawWrite(of: names.prefix(max(Int(generator.below(4)), 1))))
             case 5..<8:
                 get(
@@ -126,6 +127,16 @@ final class TableClients {
         for write in workers.writes { write.send(to: nodes, then: next) }
     }
 
+    /// Sends several writes of one item to one node at once, so that they wait for each other. One may have a retry.
+    private func crowd(_ name: ItemName) {
+        let node = nodes.cluster.tableNodes.randomElement(using: &generator)
+        let all = (0..<3 + Int(generator.below(3))).map { _ in drawWrite(of: [name]) }
+        budget -= 20
+        for (place, write) in all.enumerated() { send(write, at: node, endsTurn: place == all.count - 1) }
+        guard let hasty = all.randomElement(using: &generator), hasty.naming != .none else { return }
+        send(hasty, at: generator.chance(2, in: 3) ? node : nil, endsTurn: false)
+    }
+
     private func move(from source: ItemName, to target: ItemName) -> SimulatedWrite {
         let actions: [ModelAction] = [
             ModelAction(name: source, kind: .delete, writer: writes.count, mustExist: nil),
@@ -135,14 +146,16 @@ final class TableClients {
         return writes[writes.count - 1]
     }
 
-    private func send(_ write: SimulatedWrite) {
+    private func send(_ write: SimulatedWrite, at node: Int? = nil, endsTurn: Bool = true) {
         let next: (Bool) -> Void = waiting { [unowned self, unowned write] hasResult in
             let isLost: Bool = !hasResult || generator.chance(1, in: 10)
-            if isLost, write.naming != .none, write.tries.count < 3, !isStopped { return send(write) }
+            if isLost, write.naming != .none, write.tries.count < 3, !isStopped {
+                return send(write, endsTurn: endsTurn)
+            }
             if !hasResult { budget -= 12 }
-            scheduleTurn()
+            if endsTurn { scheduleTurn() }
         }
-        write.send(to: nodes, then: next)
+        write.send(to: nodes, at: node, then: next)
     }
 
     private func get(_ names: [ItemName], then next: @escaping (Bool) -> Void) {

@@ -65,9 +65,9 @@ final class TableNodes {
     /// Whether a request has no outcome, although its node is still running.
     var hasPendingRequest: Bool { requests.contains { $0.map { cluster.life(of: $0.node) == $0.life } ?? false } }
 
-    /// Sends a request to any node.
-    func send(_ request: TableRequest, then next: @escaping (TableOutcome) -> Void) {
-        guard let node = cluster.tableNodes.randomElement(using: &generator) else { return }
+    /// Sends a request to a running node, by default to any.
+    func send(_ request: TableRequest, to node: Int? = nil, then next: @escaping (TableOutcome) -> Void) {
+        guard let node = node ?? cluster.tableNodes.randomElement(using: &generator) else { return }
         if isUpgrading {
             deliver(.attemptsAreCounted(generator.chance(1, in: 2)), to: node, life: cluster.life(of: node))
         }
