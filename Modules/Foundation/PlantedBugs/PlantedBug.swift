@@ -476,6 +476,14 @@
     case retryAbsorbsAllFirstAttempts
     /// A write leaves no receipt if the budget of receipts is used up.
     case fullBudgetForgetsWrite
+    /// A series applies a write that has a receipt.
+    case seriesIgnoresReceipts
+    /// A series applies both a write and its retry.
+    case seriesTakesBothTries
+    /// Only the first named write of a series leaves a receipt.
+    case seriesLeavesOneReceipt
+    /// A series changes the entries of indexes only as its last write does.
+    case seriesSkipsEntries
     /// A restore refuses an item that does not fit an index which was added after it.
     case draftRefusesUnindexedItem
     /// A delayed load of a draft is applied after the draft has become a table.

@@ -68,6 +68,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let largeSteps: Self = Self(rawValue: 1 << 25)
     /// Reads tables with another number of shards than 64.
     package static let tableShards: Self = Self(rawValue: 1 << 26)
+    /// Reads the steps with which writes of tables share their commits.
+    package static let sharedCommits: Self = Self(rawValue: 1 << 27)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -79,7 +81,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps, .tableShards,
+        .pageDiscards, .largeSteps, .tableShards, .sharedCommits,
     ]
 }
 

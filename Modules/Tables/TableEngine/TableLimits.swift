@@ -17,6 +17,10 @@ package struct TableLimits: Sendable {
     package var batchItems: Int = 256
     /// The intents that one step resolves, unless that would rewrite too many pages.
     package var batchIntents: Int = 1024
+    /// The writes of one item that share a transaction.
+    package var seriesWrites: Int = 256
+    /// A series ends with the write at which its changes, or its results, reach this size.
+    package var seriesBytes: Int = 1 << 20
     /// The node's limit on replies that are unread. The outputs of steps count as such.
     package var replyBytes: Int = 128 << 20
     /// The output for one item that never waits for room. The gate counts as much for a small request.

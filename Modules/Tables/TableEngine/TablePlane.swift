@@ -52,6 +52,9 @@ package final class TablePlane: StateMachine {
     /// Sets why not all members can use another number of shards than 64, or `nil` if they can.
     package func note(shardingRefusal: String?) { catalogue.shardingRefusal = shardingRefusal }
 
+    /// Sets whether all members have the capability `sharedCommits`.
+    package func shareCommits(_ isSupported: Bool) { calls.sharesCommits = isSupported }
+
     /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
     package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }
 

@@ -64,6 +64,7 @@ final class TableDriver: TableService, @unchecked Sendable {
 
     func adopt(_ view: ClusterView) {
         plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
+        plane.shareCommits(Capabilities.sharedCommits.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         plane.note(shardingRefusal: Capabilities.tableShards.refusal(by: view.ring.members))

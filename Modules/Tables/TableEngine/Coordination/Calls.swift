@@ -52,12 +52,14 @@ final class Calls {
 
     let limits: TableLimits
     let outputs: OutputBudget
+    let lines: WriteLines = WriteLines()
     var generator: SeededGenerator
     var now: Instant = .zero
     var effects: [TableEffect] = []
     /// The latest version of the catalogue that any group has told.
     var latestVersion: Int = 0
     var countsAttempts: Bool = true
+    var sharesCommits: Bool = false
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.
@@ -120,6 +122,7 @@ final class Calls {
     func abandon() {
         (steps, pauses) = ([:], [:])
         outputs.abandon()
+        lines.abandon()
     }
 
     private func answer<Answer: Packable>(in outcome: GroupOutcome, for table: String) -> Result<Answer, Setback> {

@@ -90,7 +90,7 @@ final class PlanRun {
         case .page(let request):
             PageRead(request, of: tables[request.table].schema, for: errand, then: next).run()
         case .write(let actions, let name):
-            Transaction.run(
+            errand.calls.lines.run(
                 WritePlan(actions.map { ($0.item, $0.change) }, on: tables, name: name, for: errand), for: errand
             ) { result in
                 guard let (results, isRepetition) = result.mapError(self.namingIndexes).value(else: next) else {

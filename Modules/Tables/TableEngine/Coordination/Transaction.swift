@@ -22,7 +22,7 @@ final class Transaction {
         Transaction(plan, errand, next).open()
     }
 
-    /// Runs work of the upkeep, and passes its report.
+    /// Runs work of the upkeep or a series, and passes its report.
     static func run<Report: Packable>(
         _ work: Work, in shard: Int, for errand: Errand, then next: @escaping Completion<Report>
     ) {
@@ -115,8 +115,10 @@ final class Transaction {
     }
 
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
+        let series = plan.parts[0].work.series?.names ?? []
+        let isNamed = plan.name != nil || !series.isEmpty
         let step: Decide = Decide(
-            attempt: attempt, name: plan.name, shards: others, results: plan.name == nil ? [] : results)
+            attempt: attempt, name: plan.name, shards: others, results: isNamed ? results : [], series: series)
         calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
@@ -230,7 +232,7 @@ final class Transaction {
         // The answer for entries has no items.
         if case .entries = part.work { way.account = nil }
         way.veto = { self.excess }
-        let sizes = calls.limits.outputSizes(ofItems: max(part.places.count, 1))
+        let sizes = calls.limits.outputSizes(ofItems: part.work.series?.changes.count ?? max(part.places.count, 1))
         Fetch(step: step, shard: part.shard, sizes: sizes, errand: way, table: plan.table).run { [self] result in
             if case .success(.promised(let promise)) = result {
                 itemBytes += promise.itemBytes

@@ -24,7 +24,7 @@ struct WritePlan {
             switch work {
             case .items(let schemas, let actions): return divide(actions) { .items(schemas, $0) }
             case .entries(let changes): return divide(changes, Work.entries)
-            case .backfill, .expire: return nil
+            case .backfill, .expire, .series: return nil
             }
         }
     }
@@ -36,7 +36,7 @@ struct WritePlan {
     /// The name of the table of the first item, if the write has a name.
     private(set) var table: String = ""
 
-    /// Plans work of the upkeep.
+    /// Plans work of the upkeep, or a series.
     init(_ work: Work, in shard: Int) {
         (parts, name) = ([Part(shard: shard, work: work, places: [0])], nil)
     }

@@ -42,6 +42,11 @@ struct Receipts {
         return try answer(from: row, to: name)
     }
 
+    /// Returns whether a name without a token has any receipt, and leaves that as it is.
+    func contains(_ name: RequestName) throws(GroupFailure) -> Bool {
+        try find(name.digest) != nil && !PlantedBug.seriesIgnoresReceipts.isPlanted
+    }
+
     func add(_ results: [ActionResult], of name: RequestName?) throws(GroupFailure) {
         if let name { try add(results, wasApplied: true, of: name, under: name.digest) }
     }

@@ -28,6 +28,10 @@ enum Work: Packable {
     case backfill(TableSchema, from: ByteBuffer)
     /// Deletes some items that have expired. Reports whether there may be more.
     case expire(TableSchema)
+    /// Reports a ``Series/Report``.
+    case series(Series)
+
+    var series: Series? { if case .series(let series) = self { series } else { nil } }
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         switch try Int(decoding: &buffer) {
@@ -38,6 +42,7 @@ enum Work: Packable {
         case 1: self = try .entries(buffer.unpack())
         case 2: self = try .backfill(buffer.unpack(), from: buffer.unpack())
         case 3: self = try .expire(buffer.unpack())
+        case 4: self = try .series(buffer.unpack())
         default: throw .invalid("work")
         }
     }
@@ -48,6 +53,7 @@ enum Work: Packable {
         case .entries(let changes): buffer.pack(1, changes)
         case .backfill(let schema, let row): buffer.pack(2, schema, row)
         case .expire(let schema): buffer.pack(3, schema)
+        case .series(let series): buffer.pack(4, series)
         }
     }
 }

@@ -38,6 +38,9 @@ struct WriteDraft {
             results = [.done(report: try backfill(schema, from: row).packed)]
         case .expire(let schema):
             results = [.done(report: try expire(schema).packed)]
+        case .series(let series):
+            try findObstacles(on: [series.row])
+            if obstacles.isEmpty { results = [.done(report: try add(series).packed)] }
         }
     }
 
@@ -68,6 +71,16 @@ struct WriteDraft {
             changeEntries(of: action.row, from: old, to: new, in: schema)
         }
         return .done(report: report)
+    }
+
+    /// Nobody can see the item between two of the writes, so only its last state gets a row and entries.
+    private mutating func add(_ series: Series) throws(GroupFailure) -> Series.Report {
+        let applied = try series.apply(in: context)
+        guard applied.report.contains(where: { $0?.report != nil }) else { return applied.report }
+        let next = applied.new.map { StoredItem($0, stamp: context.rows.seed) }
+        own.append(RowChange(series.row, next: .some(next?.packed)))
+        changeEntries(of: series.row, from: applied.old, to: applied.new, in: series.schema)
+        return applied.report
     }
 
     /// Stops before the first intent, whose writer may not know of the index, and whose item may not exist yet.

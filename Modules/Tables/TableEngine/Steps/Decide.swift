@@ -21,12 +21,15 @@ struct Decide: Step {
     let shards: [Int]?
     /// What the receipt keeps; `nil` if the attempt has neither been applied nor rejected.
     let results: [ActionResult]?
+    /// The names of the writes, if it commits a ``Series``.
+    var series: [RequestName?] = []
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         let receipt: Receipt? = PlantedBug.commitIgnoresReceipt.isPlanted ? nil : try context.receipts.receipt(of: name)
         let isPending: Bool =
             try Record.find(attempt.id, in: context) != nil || PlantedBug.abortedAttemptCommits.isPlanted
-        guard let shards, isPending, receipt == nil else {
+        let shared = try SeriesReceipts(of: series, results: results ?? [], in: context)
+        guard let shards, isPending, receipt == nil, try shared.areNew() else {
             try Record.remove([attempt.id], in: context)
             try context.intents.resolve(committed: [], aborted: [attempt])
             if shards == nil, receipt == nil, let results { try context.receipts.add(rejection: results, of: name) }
@@ -35,6 +38,7 @@ struct Decide: Step {
         try Record(time: context.time.wall, shards: shards).store(as: attempt.id, in: context)
         try context.intents.resolve(committed: [attempt], aborted: [])
         try context.receipts.add(results ?? [], of: name)
+        try shared.store()
         return Answer(isCommitted: true, receipt: nil)
     }
 }
@@ -42,9 +46,15 @@ struct Decide: Step {
 extension Decide {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (attempt, name, shards, results) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
+        guard buffer.readableBytes > 0 else { return }
+        series = try buffer.unpack()
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(attempt, name, shards, results) }
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.pack(attempt, name, shards, results)
+        // Release 0.5 reads no more.
+        if !series.isEmpty { buffer.pack(series) }
+    }
 }
 
 extension Decide.Answer: Packable {

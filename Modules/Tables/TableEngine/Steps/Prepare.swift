@@ -69,6 +69,7 @@ struct Prepare: Step {
         context.addsData = own.contains(where: \.isSetting)
         context.freesLessThanReceipt =
             opening?.name != nil && (draft.itemBytes < Self.receiptBytes || own.allSatisfy { $0.next == nil })
+        if work.series != nil { context.freesLessThanReceipt = true }
         if let opening {
             try Record.remove(opening.finished, in: context)
             if opening.isSole, foreign.isEmpty {
@@ -78,6 +79,7 @@ struct Prepare: Step {
                 } else {
                     try context.receipts.add(draft.results, of: opening.name)
                 }
+                try SeriesReceipts(of: work.series?.names ?? [], results: draft.results, in: context).store()
                 return .ended(draft.results)
             }
             try Record(time: context.time.wall, shards: nil).store(as: attempt.id, in: context)

@@ -20,7 +20,7 @@ final class TableNodes {
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
     var endVisit: (TableGroup, VisitResult, _ node: Int) -> Void = { _, _, _ in }
-    /// Whether the nodes keep changing their minds on whether all members count attempts.
+    /// Whether the nodes keep changing their minds on whether all members count attempts, and share commits.
     let isUpgrading: Bool
     unowned let cluster: any TableCluster
     /// What each run of the empty program has counted. Its output is its number.
@@ -51,6 +51,7 @@ final class TableNodes {
             limits.smallReplyBytes = 0
             limits.keptReplyBytes = 64 << generator.below(5)
         }
+        if generator.chance(1, in: 4) { limits.seriesBytes = 64 << generator.below(3) }
         // The items are tiny, so only such limits make steps wait for room, and be sent again.
         if seed.isMultiple(of: 4) {
             limits.smallOutputBytes = 16
@@ -111,6 +112,7 @@ final class TableNodes {
         if planes[node]?.life != life { planes[node] = (life, makePlane(), nil) }
         guard let (_, plane, timer) = planes[node] else { return }
         plane.limitOutputs(true)
+        plane.shareCommits(!isUpgrading || generator.chance(1, in: 2))
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }
