@@ -81,9 +81,12 @@ import Testing
         let attempt = GroupQuestion.Attempt(
             number: 4, ticket: Self.ticket, program: bytes("p"), age: .nanoseconds(1), patience: .nanoseconds(2),
             lifetime: .nanoseconds(3))
+        var deferred = attempt
+        deferred.isDeferred = true
         let kinds: [(GroupQuestion.Kind, String)] = [
             (.ping, "00"), (.renew(epoch: 2, keeping: [4]), "01 02 01 04"),
             (.run(attempt), "02 04 01 0000000000000007 02 01 70 01 02 03"), (.withdraw(number: 4), "03 04"),
+            (.run(deferred), "05 04 01 0000000000000007 02 01 70 01 02 03"),
         ]
         for (kind, golden) in kinds {
             try check(

@@ -40,11 +40,15 @@ final class Nodes {
 
     /// Sends a request, and returns its outcome if it has one at once.
     @discardableResult
-    func send(_ program: String, at node: Int = 0, patience: Int = 0, outlasts: GroupRequest.Endurance = .nothing)
+    func send(
+        _ program: String, at node: Int = 0, patience: Int = 0, outlasts: GroupRequest.Endurance = .nothing,
+        isDeferred: Bool = false
+    )
         -> GroupOutcome?
     {
-        let request = GroupRequest(
+        var request = GroupRequest(
             program: bytes(program), isRead: program.hasPrefix("get"), patience: .seconds(patience), outlasts: outlasts)
+        request.isDeferred = isDeferred
         outcomes.append(nil)
         tell(node, .requested(request, group: group, client: UInt64(outcomes.count - 1)))
         settle()

@@ -12,6 +12,7 @@ final class FaultyNode {
         let number: Int
         let outputLimit: Int?
         let body: ByteBuffer
+        let isDeferred: Bool
         /// Runs the step on its group.
         let run: () -> GroupOutcome
     }
@@ -77,7 +78,9 @@ final class FaultyNode {
         let limit = first == TableInterpreter.limitMark ? try Int(decoding: &body) : nil
         let kind = StepKind(rawValue: limit == nil ? first : try Int(decoding: &body))
         _ = try Int?(decoding: &body)
-        return Sent(kind: kind, number: sent(kind).count + 1, outputLimit: limit, body: body) { [shop] in
+        return Sent(
+            kind: kind, number: sent(kind).count + 1, outputLimit: limit, body: body, isDeferred: request.isDeferred
+        ) { [shop] in
             shop.tables.run(request, on: group)
         }
     }

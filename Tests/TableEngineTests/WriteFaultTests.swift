@@ -108,6 +108,14 @@ import Testing
         #expect(result == failure && node.sent(.resolve).count == 2)
     }
 
+    @Test(arguments: [false, true]) func `only a resolution that nobody waits for is deferred`(isSupported: Bool) throws
+    {
+        node.plane.shareCommits(isSupported)
+        try shop.abandonIntent(on: "a", in: 2)
+        #expect(try node.perform(.write(pair)) == "written")
+        #expect(node.sent(.resolve).map(\.isDeferred) == [false, isSupported])
+    }
+
     @Test func `a node's pauses and its list of finished attempts have limits`() {
         let calls = Calls(limits: TableLimits(), seed: 0)
         var backoff = Backoff()

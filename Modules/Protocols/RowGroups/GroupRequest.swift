@@ -20,10 +20,14 @@ package struct GroupRequest: Equatable, Sendable {
     /// How long the request may take besides that.
     package let timeout: Duration
     package let outlasts: Endurance
+    /// Whether it waits for a batch that has another reason, up to ``longestDeferral``. All members must have the
+    /// capability `sharedCommits`.
+    package var isDeferred: Bool = false
 
     package static let longestWait: Duration = .seconds(10 * 365 * 86_400)
     /// How long beyond its timeout a request that outlasts a busy runner can still begin.
     static let longestQueueing: Duration = .seconds(120)
+    static let longestDeferral: Duration = .milliseconds(200)
 
     package init(
         program: ByteBuffer, isRead: Bool = false, patience: Duration = .zero, timeout: Duration = .seconds(5),

@@ -20,6 +20,8 @@ struct GroupRunner {
     /// Jobs stay in the queue and in the room until their batch is over.
     private var queue: [Job] = []
     private var room: WaitingRoom = WaitingRoom()
+    /// When a batch begins, if there are only deferred jobs.
+    private var endOfDeferral: Instant?
     private var lastSerial: UInt64 = 0
     private var load: (jobs: Int, bytes: Int) = (0, 0)
 
@@ -32,7 +34,7 @@ struct GroupRunner {
     private var owners: OwnersRoom = OwnersRoom()
 
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
-    var nextDeadline: Instant? { commit == nil ? room.alarm : nil }
+    var nextDeadline: Instant? { commit == nil ? room.alarm.orEarlier(endOfDeferral) : nil }
 
     mutating func handle(_ question: GroupQuestion, of caller: GroupCaller, _ context: inout GroupContext) {
         leases.use(question.sender)
@@ -82,12 +84,14 @@ struct GroupRunner {
         if PlantedBug.sweepUsesEarlierHead.isPlanted, sweeper.needsSwap { sweeper.mark(from: known?.head) }
         guard commit == nil else { return }
         dismissJobs(&context)
+        endOfDeferral = deferral(at: context.now)
         guard !owners.isPaused else { return }
         var chores: GroupBatch.Chores = GroupBatch.Chores(acknowledged: acknowledged, isForSweep: sweeper.needsSwap)
         if hasTicked, isPreferred { chores.expired = leases.expired(in: known?.head, limit: context.limits.leaseTicks) }
         // Only a read of the head shows that another runner has written an awaited row.
         let isPollDue: Bool = exchange(&hasTicked, with: false) && !room.isEmpty
-        guard !queue.isEmpty || room.hasSignals || isPollDue || chores.isForSweep || !chores.expired.isEmpty else {
+        let hasDueJobs = !queue.isEmpty && endOfDeferral == nil
+        guard hasDueJobs || room.hasSignals || isPollDue || chores.isForSweep || !chores.expired.isEmpty else {
             return
         }
         // Jobs that an outdated head has delayed go alone, because reads among them need no further look at it.
@@ -98,6 +102,14 @@ struct GroupRunner {
             chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache,
             shortage: owners.shortage, ledger: ledger, doubted: owners.doubted)
         commit = Commit(batch, isHeadKnown: known != nil, isFresh: !fresh.isEmpty, &context)
+    }
+
+    /// Returns until when the queue can wait, if it can. It cannot beside a waiter, which any job may wake.
+    private func deferral(at now: Instant) -> Instant? {
+        guard room.isEmpty, queue.count < Self.batchJobs, queue.allSatisfy(\.isDeferred),
+            let end = queue.first?.arrival.advanced(by: GroupRequest.longestDeferral), now < end
+        else { return nil }
+        return end
     }
 
     /// Queues a job, or returns its refusal.
@@ -126,7 +138,9 @@ struct GroupRunner {
         }
         let reason: (Job) -> GroupFailure? = { [withdrawn, lostNodes, leases] job in
             if job.request.map(withdrawn.contains) == true { return .withdrawn }
-            if lostNodes.contains(job.caller.node) || leases.age(of: job.sender) > silence { return .timeout }
+            // A deferred job would have run by now, and others may need what it does.
+            let isOrphan = lostNodes.contains(job.caller.node) && !job.isDeferred
+            if isOrphan || leases.age(of: job.sender) > silence { return .timeout }
             return job.end <= now ? .occupied : nil
         }
         (withdrawn, lostNodes) = ([], [])

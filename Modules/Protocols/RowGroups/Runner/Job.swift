@@ -19,6 +19,7 @@ struct Job: Sendable {
         if case .run(let attempt) = work { attempt } else { nil }
     }
 
+    var isDeferred: Bool { attempt?.isDeferred == true }
     var request: RequestID? { attempt.map { RequestID(sender: sender, number: $0.number) } }
 
     var byteCount: Int {

@@ -15,6 +15,7 @@ package struct GroupQuestion: Equatable, Sendable {
         let lifetime: Duration
         /// Whether the client is gone, so that the attempt only fetches the receipt of an earlier one.
         var isWithdrawn: Bool = false
+        var isDeferred: Bool = false
     }
 
     enum Kind: Equatable, Sendable {
@@ -73,7 +74,7 @@ extension GroupQuestion {
         switch tag {
         case 0: kind = .ping
         case 1: kind = try .renew(epoch: buffer.decodeVarint("epoch"), keeping: buffer.decodeNumbers())
-        case 2, 4:
+        case 2, 4, 5:
             // A request may wait for long, and must not keep the connection's buffer alive.
             kind = try .run(
                 Attempt(
@@ -81,7 +82,7 @@ extension GroupQuestion {
                     ticket: buffer.decodeFlag("ticket") ? Ticket(decoding: &buffer) : nil,
                     program: buffer.decodePrefixed(limit: GroupLimits.largestMessageBytes, "program").detached,
                     age: buffer.decodeTime(), patience: buffer.decodeTime(), lifetime: buffer.decodeTime(),
-                    isWithdrawn: tag == 4))
+                    isWithdrawn: tag == 4, isDeferred: tag == 5))
         case 3: kind = try .withdraw(number: buffer.decodeVarint("request"))
         default: throw .invalid("question")
         }
@@ -100,7 +101,7 @@ extension GroupQuestion {
             buffer.writeVarint(epoch)
             buffer.write(numbers: keeping)
         case .run(let attempt):
-            buffer.writeInteger(UInt8(attempt.isWithdrawn ? 4 : 2))
+            buffer.writeInteger(UInt8(attempt.isWithdrawn ? 4 : attempt.isDeferred ? 5 : 2))
             buffer.writeVarint(attempt.number)
             buffer.writeFlag(attempt.ticket != nil)
             attempt.ticket?.encode(into: &buffer)

@@ -166,7 +166,7 @@ struct GroupSender {
         let attempt: GroupQuestion.Attempt = GroupQuestion.Attempt(
             number: number, ticket: own, program: entry.request.program, age: age,
             patience: max(entry.request.patience - age, .zero), lifetime: context.now.duration(to: entry.latestStart),
-            isWithdrawn: entry.isWithdrawn)
+            isWithdrawn: entry.isWithdrawn, isDeferred: entry.request.isDeferred)
         let call: UInt64 = ask(.run(attempt), &context)
         pending[number]?.attempt = (call, own)
         calls[call] = number

@@ -78,7 +78,7 @@ final class Calls {
     /// A step with a request's name needs the name of its table, for the report of a collision.
     func send<Own: Step>(
         _ step: Own, to group: TableGroup, version: Int? = nil, table: String = "",
-        within room: OutputBudget.Reservation? = nil,
+        within room: OutputBudget.Reservation? = nil, isDeferred: Bool = false,
         then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
@@ -90,8 +90,9 @@ final class Calls {
             let result: Result<Own.Answer, Setback> = answer(in: outcome, for: table)
             next(Own.isRead ? result.mapError(\.withoutEffect) : result)
         }
-        let request: GroupRequest = GroupRequest(
+        var request: GroupRequest = GroupRequest(
             program: program, isRead: Own.isRead, patience: Own.kind == .prepare ? limits.patience : .zero)
+        request.isDeferred = isDeferred && sharesCommits
         effects.append(.perform(request, group: group.name, call: lastCall))
     }
 

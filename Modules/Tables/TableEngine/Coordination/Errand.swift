@@ -69,9 +69,10 @@ struct Errand {
     }
 
     /// Applies the intents of a committed attempt in all of its shards, after which its record can go.
-    func finish(_ attempt: Attempt, in shards: [Int], then next: @escaping Ending = { _ in }) {
+    func finish(_ attempt: Attempt, in shards: [Int], isDeferred: Bool = false, then next: @escaping Ending = { _ in })
+    {
         gatherAll(shards) {
-            resolve(Resolve(committed: [attempt]), in: $0, then: $1)
+            resolve(Resolve(committed: [attempt]), in: $0, isDeferred: isDeferred, then: $1)
         } then: { result in
             if let setback = result.setback, !PlantedBug.recordEndsBeforeIntents.isPlanted { return next(setback) }
             calls.noteFinished(attempt)
@@ -80,10 +81,10 @@ struct Errand {
     }
 
     /// Resolves intents in as many steps as it takes, because what has committed must never be too large for that.
-    func resolve(_ decided: Resolve, in shard: Int, then next: @escaping Completion<Done>) {
+    func resolve(_ decided: Resolve, in shard: Int, isDeferred: Bool = false, then next: @escaping Completion<Done>) {
         var step: Resolve = decided
         step.limit = min(step.limit, calls.limits.batchIntents)
-        calls.send(step, to: .shard(shard)) { result in
+        calls.send(step, to: .shard(shard), isDeferred: isDeferred) { result in
             if case .failure(let setback) = result, setback.isTooLarge, step.limit > 1 {
                 step.limit = max(step.limit / 4, 1)
                 return resolve(step, in: shard, then: next)
