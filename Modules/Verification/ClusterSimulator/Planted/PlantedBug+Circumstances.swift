@@ -154,6 +154,7 @@ extension PlantedBug {
             .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
             .seriesIgnoresReceipts, .seriesTakesBothTries, .seriesLeavesOneReceipt, .seriesSkipsEntries,
+            .spareRecordIsReused,
             .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed,
             .expiryIgnoresItsRoom, .tableIsDroppedInOneStep, .failedVisitIsTheLast, .upkeepFailsSilently,
             .execIgnoresWatch, .followerRepeatsCommands:
