@@ -52,6 +52,18 @@ struct HashReadScripts {
         }
     }
 
+    /// C reads a head until each of its shards knows it, and then misses an increment.
+    func missSwap() throws(Violation) {
+        _ = try key.sum(of: key.begin(.increment(1), at: a))
+        for _ in 0..<16 { _ = try read() }
+        cluster.holds.add([.prepare, .accept], to: c)
+        let sum = try key.sum(of: key.begin(.increment(1), at: a))
+        cluster.holds.lose()
+        guard try read().siblings.map(\.content) == [.value(ByteBuffer(string: sum), contentType: "")] else {
+            throw Violation(.groupsAreLinearizable, "a read of a head misses the increment to \(sum)")
+        }
+    }
+
     private func read() throws(Violation) -> Object {
         let get: GetRequest = GetRequest(key: key.key, options: RequestOptions(read: .quorum, sloppy: false))
         guard case .found(let object) = cluster.ask(.get(get), of: c.index) else {

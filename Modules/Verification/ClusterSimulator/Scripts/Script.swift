@@ -60,6 +60,8 @@ package enum Script: String, CaseIterable, Sendable {
     case forgottenVote
     /// A reader has given up the bytes of a value that has not expired.
     case shrunkenValue
+    /// A replica misses the swap of a head that it has just read.
+    case missedSwap
     /// Two nodes start with clocks that disagree, and the third stays down (``DegradedScripts``).
     case disputedTime
     /// The nodes restart one after the other, each as soon as the last one is ready.
@@ -198,6 +200,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .hastyRound: try atomic.hurryRound()
         case .forgottenVote: try HashReadScripts(key: key).forgetVote()
         case .shrunkenValue: try HashReadScripts(key: key).shrinkValue()
+        case .missedSwap: try HashReadScripts(key: ScriptedKey(headOf: "scripted", in: cluster)).missSwap()
         case .disputedTime: try DegradedScripts(key: key).disputeTime()
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()

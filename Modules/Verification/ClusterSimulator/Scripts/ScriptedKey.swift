@@ -5,6 +5,7 @@ import Histories
 import NodeCore
 import ReplicaHandoff
 import Ring
+import RowGroups
 import StateMachines
 import Storage
 
@@ -21,8 +22,16 @@ struct ScriptedKey {
 
     /// Creates the key in a cluster that is at rest.
     init(_ name: String = "scripted", in cluster: ScriptedCluster) {
+        self.init(bytes: ByteBuffer(string: name), in: cluster)
+    }
+
+    init(headOf group: String, in cluster: ScriptedCluster) {
+        self.init(bytes: GroupKeys.standard.head(of: ByteBuffer(string: group)), in: cluster)
+    }
+
+    private init(bytes: ByteBuffer, in cluster: ScriptedCluster) {
         let (world, ring) = (cluster.world, cluster.nodes[0].view.ring)
-        (self.cluster, key) = (cluster, ByteBuffer(string: name))
+        (self.cluster, key) = (cluster, bytes)
         token = ring.tokenSpace.token(of: key)
         partition = ring.partition(of: token)
         owners = ring.ownerIDs(of: partition).compactMap { world.directory.hostOfNode[$0] }.map { world.hosts[$0] }
