@@ -407,6 +407,10 @@
     case missingPageIsEmpty
     /// A runner answers reads from the head that it knows.
     case readIsNotConfirmed
+    /// A head that was read lately counts as current as soon as one replica has it.
+    case oneReplicaConfirmsHead
+    /// A replica that sends another copy counts as if it had that head.
+    case anyCopyConfirmsHead
     /// A runner that has stalled applies a request that its sender has repeated elsewhere.
     case oldTicketIsAdmitted
     /// A new ticket drops the receipts of unanswered requests.

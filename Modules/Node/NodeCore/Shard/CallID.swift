@@ -6,7 +6,7 @@ import WireFormat
 /// request the call belongs to, and which replica was called.
 ///
 ///     bits 63–32   generation of the slot
-///     bits 31–29   table: gets, puts, puts forwarded to peers, or requests served for peers
+///     bits 31–29   table: gets, puts, puts forwarded to peers, requests served for peers, or confirmations
 ///     bits 28–23   position of the replica
 ///     bits 22–0    slot in the table
 ///
@@ -28,6 +28,7 @@ public struct CallID: Hashable, Sendable {
         case puts = 1
         case forwards = 2
         case served = 3
+        case confirmations = 4
     }
 
     /// The ID of calls whose outcome is ignored. It matches no slot, because generations begin at 1.
@@ -45,11 +46,11 @@ public struct CallID: Hashable, Sendable {
     }
 
     /// Whether a client waits for this very node's answer. Of the replicas of a write, any may answer first.
-    package var holdsUpClient: Bool { table == .gets || table == .forwards }
+    package var holdsUpClient: Bool { table == .gets || table == .forwards || table == .confirmations }
     /// What the call has asked of another node.
     var question: PeerResponse.Question {
         switch table {
-        case .gets: .read
+        case .gets, .confirmations: .read
         case .puts: .write
         case .forwards: .forward
         case .served, nil: .none

@@ -9,8 +9,8 @@ import Storage
 extension RequestShard {
     /// Begins a read: asks the holders of the key, or as many of them as the read needs.
     mutating func beginGet(
-        _ request: GetRequest, for recipient: ReadRecipient, began: Instant, deadline: Instant, at now: Instant,
-        into effects: inout Effects<RequestEffect>
+        _ request: GetRequest, for recipient: ReadRecipient, asksAll: Bool = false, began: Instant, deadline: Instant,
+        at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let token = view.ring.tokenSpace.token(of: request.key)
         let plan = ReplicaPlan(view: view, token: token, down: down)
@@ -22,8 +22,16 @@ extension RequestShard {
             request.options.read ?? configuration.read, primaries: request.options.primaryRead, map: plan.map)
         var coordination = GetCoordination(
             map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
-            reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
+            reach: configuration.isHedging && !asksAll ? .enough(first: plan.ownPosition) : .everyHolder)
         let step = partner.begin(&coordination, under: plan, at: now)
+        if let head = recentHeads.head(for: request, at: now), case .caller(let caller) = recipient {
+            let read = HeadConfirmation.Read(request: request, caller: caller, began: began, deadline: deadline)
+            if let confirmation = HeadConfirmation(of: head, for: read, token: token, under: plan),
+                let slot = confirmations.insert(confirmation, alarm: nil)
+            {
+                return ask(step.ask, toConfirm: slot, at: now, into: &effects)
+            }
+        }
         let fallbackTime = min(deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
         let canHedge = coordination.canHedge
         let alarmTime = canHedge ? min(fallbackTime, now.advanced(byNanoseconds: hedge.delay)) : fallbackTime

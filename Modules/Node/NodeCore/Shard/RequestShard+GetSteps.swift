@@ -28,6 +28,9 @@ extension RequestShard {
     ) {
         if let outcome = step.reply {
             measure(work, late: 0)
+            if work.registers != nil, configuration.readsByHash, case .found(let object) = outcome {
+                recentHeads.remember(object, as: work.request.key, at: now)
+            }
             replyToReader(response(for: outcome, of: work), to: work, at: now, into: &effects)
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }

@@ -15,6 +15,7 @@ import Storage
 /// | table | requests | removed |
 /// |---|---|---|
 /// | gets | reads of this node's clients | once every replica that was asked has answered, soon after the reply, or at the deadline |
+/// | confirmations | reads of heads that were read lately | with the reply, or when a get takes over |
 /// | puts | writes that this node coordinates | once every replica has answered, or at the deadline |
 /// | forwards | writes of this node's clients that another node coordinates | once it has answered, or at the deadline |
 /// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
@@ -36,6 +37,8 @@ public struct RequestShard {
     var partner: ReadPartner = ReadPartner()
     var busyReporter: BusyReporter = BusyReporter()
     var gets: WorkTable<GetWork>
+    var confirmations: WorkTable<HeadConfirmation>
+    var recentHeads: RecentHeads = RecentHeads()
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>
     var served: SlotTable<ServedWork>
@@ -53,6 +56,7 @@ public struct RequestShard {
         self.view = view
         hedge = HedgeDelay(within: configuration.hedgeDelay)
         gets = WorkTable(capacity: configuration.requestLimit)
+        confirmations = WorkTable(capacity: configuration.requestLimit)
         puts = WorkTable(capacity: configuration.requestLimit)
         forwards = WorkTable(capacity: configuration.requestLimit)
         served = SlotTable(capacity: min(configuration.replicaLimit, CallID.slotLimit))
@@ -62,7 +66,7 @@ public struct RequestShard {
     }
 
     /// The number of requests in progress.
-    public var workCount: Int { gets.count + forwards.count + writeCount }
+    public var workCount: Int { gets.count + confirmations.count + forwards.count + writeCount }
 
     /// The number of requests in progress that can leave a copy or a hint in this node's store.
     public var writeCount: Int { puts.count + served.count + submitted.count + proposers.count + acceptor.count }
@@ -70,6 +74,9 @@ public struct RequestShard {
     /// The time at which ``expire(at:into:)`` has to be called next. O(1).
     public var nextDeadline: Instant? {
         var next = gets.nextAlarm
+        if let alarm = confirmations.nextAlarm, next.map({ alarm < $0 }) ?? true {
+            next = alarm
+        }
         if let alarm = puts.nextAlarm, next.map({ alarm < $0 }) ?? true {
             next = alarm
         }
@@ -103,6 +110,7 @@ public struct RequestShard {
         case .loaded(let call, let result):
             loaded(call, result, at: now, into: &effects)
         case .matched(let call):
+            if call.table == .confirmations { return answered(call, .same, at: now, into: &effects) }
             if let work = served.remove(call.slot) { effects.emit(.answerPeer(.same, to: work.caller)) }
         case .prepared(let call, let operation):
             prepared(call, operation, at: now, into: &effects)
@@ -120,6 +128,9 @@ public struct RequestShard {
     package mutating func handleAlarms(at now: Instant, into effects: inout Effects<RequestEffect>) {
         while let slot = gets.popAlarm(at: now) {
             expireGet(slot, at: now, into: &effects)
+        }
+        while let slot = confirmations.popAlarm(at: now) {
+            confirm(slot, after: .alarm, at: now, into: &effects)
         }
         while let slot = puts.popAlarm(at: now) {
             expirePut(slot, at: now, into: &effects)
@@ -151,6 +162,7 @@ public struct RequestShard {
         case .atomic(let command) where command.operation.givesWay != .never:
             begin(givingWay: command, from: caller, deadline: deadline, at: now, into: &effects)
         case .atomic(let command):
+            recentHeads.forget(command.key)
             beginPut(.atomic(command), from: caller, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
@@ -161,6 +173,8 @@ public struct RequestShard {
     ) {
         switch call.table {
         case .gets: replicaAnsweredGet(call, response, at: now, into: &effects)
+        case .confirmations:
+            confirm(call.slot, after: .answered(response, position: call.position), at: now, into: &effects)
         case .puts: replicaAnsweredPut(call, response, at: now, into: &effects)
         case .forwards: forwardAnswered(call, response, at: now, into: &effects)
         case .served, nil:
@@ -173,6 +187,7 @@ public struct RequestShard {
     private mutating func notSent(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         switch call.table {
         case .gets: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
+        case .confirmations: confirm(call.slot, after: .lost(positions: [call.position]), at: now, into: &effects)
         case .puts: replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         case .forwards: forwardNotSent(call.slot, call.position, at: now, into: &effects)
         case .served, nil: break
@@ -192,6 +207,10 @@ public struct RequestShard {
             case .failure(.damaged): replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
             case .failure: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
             }
+        case .confirmations:
+            let event = HeadConfirmation.Event.loaded(
+                try? result.get(), position: call.position, forgettings: forgettings)
+            confirm(call.slot, after: event, at: now, into: &effects)
         case .served:
             loadedForPeer(call.slot, result, into: &effects)
         case .puts, .forwards, nil:
@@ -213,7 +232,7 @@ public struct RequestShard {
             if case .refused = operation {
                 writeBackRejected(call, at: now, into: &effects)
             }
-        case .forwards, nil: break
+        case .forwards, .confirmations, nil: break
         }
     }
 
@@ -224,7 +243,7 @@ public struct RequestShard {
         case .puts: putCommitted(call, failure, at: now, into: &effects)
         case .served: committedForPeer(call.slot, failure, at: now, into: &effects)
         case .gets: writeBackCommitted(call, failure, at: now, into: &effects)
-        case .forwards, nil: break
+        case .forwards, .confirmations, nil: break
         }
     }
 
@@ -274,6 +293,10 @@ public struct RequestShard {
             for position in positions(plan) {
                 replicaFailedGet(slot, position, at: now, into: &effects)
             }
+        }
+        for slot in confirmations.ids {
+            guard let plan = confirmations[slot]?.plan else { continue }
+            confirm(slot, after: .lost(positions: positions(plan)), at: now, into: &effects)
         }
         for slot in puts.ids {
             guard let work = puts[slot] else { continue }

@@ -116,6 +116,7 @@ extension PlantedBug {
         case .reportOmitsReplacedWrites: .overtakenWrite
         case .doubtedCopyMatches: .forgottenVote
         case .shrunkenCopyIsCompared: .shrunkenValue
+        case .oneReplicaConfirmsHead, .anyCopyConfirmsHead: .missedSwap
         case .restartForgetsReaping, .feedIgnoresReaping: .longPause
         case .startVouchesForOwnClock, .disputedTimeIsTrusted: .disputedTime
         case .nonVoterIsReady, .quorumCountsNonVoters: .rollingRestart
