@@ -58,9 +58,9 @@ struct GroupContext {
     var effects: [GroupEffect] = []
     private var lastCall: UInt64
 
-    init(limits: GroupLimits, seed: UInt64) {
+    init(limits: GroupLimits, cache: PageCache? = nil, seed: UInt64) {
         self.limits = limits
-        cache = PageCache(byteLimit: limits.cacheBytes)
+        self.cache = cache ?? PageCache(byteLimit: limits.cacheBytes)
         generator = SeededGenerator(seed: seed)
         // An answer for an earlier process must not fit a call of this one.
         lastCall = generator.next() >> 3

@@ -1,7 +1,7 @@
 import StateMachines
 
-/// All groups at one node: for each that is in use, a sender for the node's own clients, and a runner for those senders
-/// that turn to this node.
+/// The groups at one node: for each that is in use, a sender for the node's own clients, and a runner for those senders
+/// that turn to this node. A node can divide its groups among several planes, which share only their cache.
 package struct GroupPlane: StateMachine {
     private struct Group {
         let name: ByteBuffer
@@ -30,10 +30,10 @@ package struct GroupPlane: StateMachine {
     /// The ledgers with accounts outlast their groups, or a pause would give a producer a new allowance.
     private var idleLedgers: [ByteBuffer: ReserveLedger] = [:]
 
-    /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
-    package init(own: NodeID, limits: GroupLimits = GroupLimits(), seed: UInt64) {
+    /// Creates a plane. The seed has to differ for each plane and process, because IDs are drawn from it.
+    package init(own: NodeID, limits: GroupLimits = GroupLimits(), cache: PageCache? = nil, seed: UInt64) {
         self.own = own
-        context = GroupContext(limits: limits, seed: seed)
+        context = GroupContext(limits: limits, cache: cache, seed: seed)
     }
 
     package var nextDeadline: Instant? { deadlines.earliest }
