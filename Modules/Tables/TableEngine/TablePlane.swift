@@ -32,9 +32,9 @@ package final class TablePlane: StateMachine {
     private let catalogue: Catalogue
     private let visits: Visits
 
-    /// Creates the plane of a node. The seed has to differ for each process, because IDs are drawn from it.
-    package init(limits: TableLimits = TableLimits(), seed: UInt64) {
-        calls = Calls(limits: limits, seed: seed)
+    /// Creates a plane. Those of one node share a pool. Each needs another seed, because IDs are drawn from it.
+    package init(limits: TableLimits = TableLimits(), pool: OutputPool = OutputPool(), seed: UInt64) {
+        calls = Calls(limits: limits, pool: pool, seed: seed)
         catalogue = Catalogue(calls)
         visits = Visits(catalogue: catalogue)
     }

@@ -68,9 +68,9 @@ final class Calls {
     private var pauses: [UInt64: () -> Void] = [:]
     private var finished: [Int: [UInt64]] = [:]
 
-    init(limits: TableLimits, seed: UInt64) {
+    init(limits: TableLimits, pool: OutputPool = OutputPool(), seed: UInt64) {
         (self.limits, generator) = (limits, SeededGenerator(seed: seed))
-        outputs = OutputBudget(limits)
+        outputs = OutputBudget(limits, in: pool)
     }
 
     var nextDeadline: Instant? { outputs.nextDeadline.orEarlier(alarms.min?.time) }

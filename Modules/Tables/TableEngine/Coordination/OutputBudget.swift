@@ -1,21 +1,25 @@
 import RowGroups
 import StateMachines
+import Synchronization
 
-/// The memory for what the shards return to the requests of one node. The module's page has the rules.
+/// The memory for what the shards return to the requests of one plane. The module's page has the rules.
 final class OutputBudget {
     /// What one operation, or one batch of reads, takes from the budget until it ends.
     final class Account {
         /// Whether it is a transaction with intents. Writes that wait for those may have reserved all room.
         var holdsItems: Bool = false
+        /// Its place by age, in its plane and in its node.
         fileprivate let number: Int
+        fileprivate let rank: Int
         /// The size of the outputs that have arrived, even if they were discarded.
         fileprivate(set) var received: Int = 0
         /// The limits of the outputs that are on their way.
         fileprivate var reserved: Int = 0
         fileprivate var claims: [Claim] = []
 
-        fileprivate init(number: Int) {
+        fileprivate init(number: Int, rank: Int) {
             self.number = number
+            self.rank = rank
         }
     }
 
@@ -46,31 +50,37 @@ final class OutputBudget {
     /// Until when large items are likely, because a step has just had to wait.
     private(set) var waryUntil: Instant = .zero
     private let limits: TableLimits
-    private var usedBytes: Int = 0
-    private var reservationCount: Int = 0
-    /// The numbers from the oldest open account to the latest one, and those among them that are open.
+    private let pool: OutputPool
+    private let oldest: OutputPool.Oldest
+    /// The numbers from the oldest open account to the latest one, and the ranks of those among them that are open.
     private var numbers: Range<Int> = 0..<0
-    private var openNumbers: Set<Int> = []
+    private var openRanks: [Int: Int] = [:]
     /// The accounts that have claims, from the oldest.
     private var line: [Account] = []
+    private var shortage: OutputPool.Shortage?
 
-    init(_ limits: TableLimits) {
+    init(_ limits: TableLimits, in pool: OutputPool = OutputPool()) {
         self.limits = limits
+        self.pool = pool
+        oldest = pool.addPlane()
     }
 
-    private var freeBytes: Int { limits.replyBytes / 2 - usedBytes - unreadBytes }
+    private var freeBytes: Int { limits.replyBytes / 2 - pool.usedBytes - unreadBytes }
 
     func open() -> Account {
-        let account = Account(number: numbers.upperBound)
+        let account = Account(number: numbers.upperBound, rank: pool.nextRank())
+        if numbers.isEmpty { oldest.rank.store(account.rank, ordering: .relaxed) }
         numbers = numbers.lowerBound..<account.number + 1
-        openNumbers.insert(account.number)
+        openRanks[account.number] = account.rank
         return account
     }
 
     func close(_ account: Account) {
-        usedBytes -= account.received
-        openNumbers.remove(account.number)
-        numbers = numbers.drop { !openNumbers.contains($0) }
+        pool.add(bytes: -account.received, reservations: 0)
+        openRanks[account.number] = nil
+        guard account.number == numbers.lowerBound else { return }
+        numbers = numbers.drop { openRanks[$0] == nil }
+        oldest.rank.store(openRanks[numbers.lowerBound] ?? .max, ordering: .relaxed)
     }
 
     /// Reserves as much of a range of sizes as can be spared, for one of `width` concurrent steps of an account.
@@ -79,18 +89,19 @@ final class OutputBudget {
         guard account.received <= width * limits.smallOutputBytes || sizes.lowerBound <= room(for: account) else {
             return nil
         }
-        let share = min(limits.replyBytes / 8 / (reservationCount + 1), limits.callBytes / width, freeBytes)
-        return reserve(max(sizes.lowerBound, line.isEmpty ? min(share, sizes.upperBound) : 0), for: account)
+        guard line.isEmpty, !pool.hasShortage else { return reserve(sizes.lowerBound, for: account) }
+        let share = min(limits.replyBytes / 8 / (pool.reservationCount + 1), limits.callBytes / width, freeBytes)
+        return reserve(max(sizes.lowerBound, min(share, sizes.upperBound)), for: account)
     }
 
     /// Replaces a reservation by the size of the output that has arrived.
     func settle(_ reservation: Reservation, with outcome: GroupOutcome) {
-        reservationCount -= 1
-        reservation.account.reserved -= reservation.byteCount
-        usedBytes -= reservation.byteCount
-        guard case .done(let output) = outcome, openNumbers.contains(reservation.account.number) else { return }
-        reservation.account.received += output.readableBytes
-        usedBytes += output.readableBytes
+        let account = reservation.account
+        var received = 0
+        if case .done(let output) = outcome, openRanks[account.number] != nil { received = output.readableBytes }
+        account.reserved -= reservation.byteCount
+        account.received += received
+        pool.add(bytes: received - reservation.byteCount, reservations: -1)
     }
 
     func enqueue(_ claim: Claim, for account: Account, at now: Instant) {
@@ -118,8 +129,12 @@ final class OutputBudget {
 
     private func takeVerdicts(at now: Instant) -> [(Claim, Result<Reservation, Setback>)] {
         var verdicts: [(Claim, Result<Reservation, Setback>)] = []
-        var isBlocked = false
-        for account in line where !isBlocked || account.holdsItems {
+        let earlier = shortage.take()
+        let others = pool.shortages.filter { $0 != earlier }
+        for account in line where shortage == nil || account.holdsItems {
+            // It leaves room for the older claims of other planes. Waiting for their turns would cost an interval each.
+            var spared = 0
+            for other in others where other.rank < account.rank && !account.holdsItems { spared += other.byteCount }
             while let claim = account.claims.first {
                 if let setback = claim.veto() {
                     verdicts.append((account.claims.removeFirst(), .failure(setback)))
@@ -128,17 +143,18 @@ final class OutputBudget {
                 // Beyond this size, it goes step by step, so that a veto comes in time.
                 let size = account.received + account.reserved + claim.byteCount
                 guard size <= limits.callBytes || account.reserved == 0 else { break }
-                guard claim.byteCount <= room(for: account) || mayOverdraw(account) else {
+                guard claim.byteCount + spared <= room(for: account) || mayOverdraw(account) else {
                     if claim.deadline <= now {
                         verdicts.append((account.claims.removeFirst(), .failure(.noRoom)))
                         continue
                     }
-                    isBlocked = true
+                    shortage = shortage ?? OutputPool.Shortage(rank: account.rank, byteCount: claim.byteCount)
                     break
                 }
                 verdicts.append((account.claims.removeFirst(), .success(reserve(claim.byteCount, for: account))))
             }
         }
+        pool.replace(earlier, by: shortage)
         return verdicts
     }
 
@@ -146,13 +162,13 @@ final class OutputBudget {
 
     /// The oldest account waits only for clients, or accounts that each have a part of their outputs would deadlock.
     private func mayOverdraw(_ account: Account) -> Bool {
-        account.number == numbers.lowerBound && unreadBytes <= limits.replyBytes - limits.callBytes
+        account.number == numbers.lowerBound && pool.isOldest(account.rank)
+            && unreadBytes <= limits.replyBytes - limits.callBytes
     }
 
     private func reserve(_ byteCount: Int, for account: Account) -> Reservation {
-        reservationCount += 1
         account.reserved += byteCount
-        usedBytes += byteCount
+        pool.add(bytes: byteCount, reservations: 1)
         return Reservation(account: account, byteCount: byteCount)
     }
 }

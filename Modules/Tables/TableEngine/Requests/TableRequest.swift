@@ -24,6 +24,10 @@ package enum TableRequest: Sendable {
     case draft(DraftRequest)
     /// Answered by `recovery`.
     case recover(RecoveryRequest)
+
+    /// Whether any plane of a node may serve it. The other requests go to the plane that makes the visits, because they
+    /// can begin a backfill, which a visit must not begin again.
+    package var suitsAnyPlane: Bool { if case .perform = self { true } else { false } }
 }
 
 package enum TableAnswer: Sendable {

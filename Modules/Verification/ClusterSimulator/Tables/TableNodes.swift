@@ -8,7 +8,7 @@ import StateMachines
 import TableEngine
 import TableItems
 
-/// Drives a `TablePlane` for each process of a cluster, and interprets the programs of all groups.
+/// Drives the `TablePlane`s of each process of a cluster, and interprets the programs of all groups.
 final class TableNodes {
     /// The wall time at the start, in seconds.
     static let epoch: Int = 1_800_000_000
@@ -30,12 +30,15 @@ final class TableNodes {
     private let settingsDiffer: Bool
     private var firstTable: Table?
     private var generator: SeededGenerator
-    private var planes: [Int: (life: UInt32, plane: TablePlane, timer: Instant?)] = [:]
+    /// The number of event loops of each node. The first makes the visits.
+    private let loopCount: UInt64
+    private var planes: [Int: (life: UInt32, loops: [(plane: TablePlane, timer: Instant?)])] = [:]
     private var requests: [(node: Int, life: UInt32, next: (TableOutcome) -> Void)?] = []
 
     init(in cluster: any TableCluster, settingsDiffer: Bool = false, seed: UInt64) {
         self.settingsDiffer = settingsDiffer
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
+        loopCount = 1 + seed % 3
         isUpgrading = generator.chance(1, in: 4)
         limits.shardCount = 2 << generator.below(settingsDiffer ? 3 : 2)
         if settingsDiffer, generator.chance(1, in: 32) { limits.shardCount = Sharding.standard.count }
@@ -66,14 +69,16 @@ final class TableNodes {
     /// Whether a request has no outcome, although its node is still running.
     var hasPendingRequest: Bool { requests.contains { $0.map { cluster.life(of: $0.node) == $0.life } ?? false } }
 
-    /// Sends a request to a running node, by default to any.
-    func send(_ request: TableRequest, to node: Int? = nil, then next: @escaping (TableOutcome) -> Void) {
-        guard let node = node ?? cluster.tableNodes.randomElement(using: &generator) else { return }
+    /// Sends a request to the first event loop of a running node, or by default to any loop of any.
+    func send(_ request: TableRequest, to chosen: Int? = nil, then next: @escaping (TableOutcome) -> Void) {
+        guard let node = chosen ?? cluster.tableNodes.randomElement(using: &generator) else { return }
+        let loop = request.suitsAnyPlane && chosen == nil ? Int(generator.below(loopCount)) : 0
         if isUpgrading {
-            deliver(.attemptsAreCounted(generator.chance(1, in: 2)), to: node, life: cluster.life(of: node))
+            deliver(.attemptsAreCounted(generator.chance(1, in: 2)), to: node, loop: loop, life: cluster.life(of: node))
         }
         requests.append((node, cluster.life(of: node), next))
-        deliver(.requested(request, client: UInt64(requests.count - 1)), to: node, life: cluster.life(of: node))
+        deliver(
+            .requested(request, client: UInt64(requests.count - 1)), to: node, loop: loop, life: cluster.life(of: node))
     }
 
     func visit(_ group: TableGroup, at node: Int) {
@@ -92,10 +97,11 @@ final class TableNodes {
         return try interpreters.run(program, on: rows, of: GroupKind(name: group), at: time)
     }
 
-    private func makePlane() -> TablePlane {
+    private func makePlanes() -> [TablePlane] {
         var own = limits
         if settingsDiffer, generator.chance(1, in: 3) { own.shardCount = max(own.shardCount >> generator.below(3), 1) }
-        return TablePlane(limits: own, seed: generator.next())
+        let pool = OutputPool()
+        return (0..<loopCount).map { _ in TablePlane(limits: own, pool: pool, seed: generator.next()) }
     }
 
     private func checkShards(of table: Table) {
@@ -107,18 +113,19 @@ final class TableNodes {
     }
 
     /// Passes an event to a process, or with `nil` the time.
-    private func deliver(_ event: TableEvent?, to node: Int, life: UInt32) {
+    private func deliver(_ event: TableEvent?, to node: Int, loop: Int = 0, life: UInt32) {
         guard cluster.life(of: node) == life else { return }
-        if planes[node]?.life != life { planes[node] = (life, makePlane(), nil) }
-        guard let (_, plane, timer) = planes[node] else { return }
+        if planes[node]?.life != life { planes[node] = (life, makePlanes().map { (plane: $0, timer: nil) }) }
+        guard let (plane, timer) = planes[node]?.loops[loop] else { return }
         plane.limitOutputs(true)
         plane.shareCommits(!isUpgrading || generator.chance(1, in: 2))
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }
         if let deadline = plane.nextDeadline, deadline != timer {
-            planes[node]?.timer = deadline
-            cluster.after(max(now.nanoseconds(to: deadline), 0)) { [unowned self] in deliver(nil, to: node, life: life)
+            planes[node]?.loops[loop].timer = deadline
+            cluster.after(max(now.nanoseconds(to: deadline), 0)) { [unowned self] in
+                deliver(nil, to: node, loop: loop, life: life)
             }
         }
         for effect in effects.takeAll() {
@@ -135,7 +142,7 @@ final class TableNodes {
                 break
             case .perform(let request, let group, let call):
                 cluster.perform(request, on: group, at: node) { [unowned self] in
-                    deliver(.answered($0, call: call), to: node, life: life)
+                    deliver(.answered($0, call: call), to: node, loop: loop, life: life)
                 }
             }
         }
