@@ -371,6 +371,7 @@ let package = Package(
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
+                "TableItems",
             ]),
         module(
             "NodeSettings", in: "Node",

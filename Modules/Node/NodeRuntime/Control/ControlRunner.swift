@@ -34,7 +34,7 @@ final class ControlRunner: @unchecked Sendable {
     var pendingEvents: [ControlEvent] = []
     var shards: [ShardRunner] = []
     var peers: PeerConnections?
-    private(set) var groups: GroupDriver?
+    private(set) var groups: GroupRouter?
     var peerEndpoints = PeerEndpoints()
     var calls = ControlCalls()
     private(set) lazy var queries: QueryRunner = QueryRunner(of: self, seed: .random(in: 0 ... .max))
@@ -77,7 +77,7 @@ final class ControlRunner: @unchecked Sendable {
 
     /// Starts the control plane, its connections and its timer.
     func start(
-        dialer: PeerDialer, shards: [ShardRunner], groups: GroupDriver, datagrams: GossipSocket, seeds: GossipSeeds,
+        dialer: PeerDialer, shards: [ShardRunner], groups: GroupRouter, datagrams: GossipSocket, seeds: GossipSeeds,
         inventory: StoreInventory, randomSeed: UInt64
     ) {
         eventLoop.execute {

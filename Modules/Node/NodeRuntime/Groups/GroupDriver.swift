@@ -1,5 +1,4 @@
 import Causality
-import ConnectionAdmission
 import Coordinator
 import GroupKinds
 import Hashing
@@ -16,16 +15,16 @@ import Storage
 import Synchronization
 import WireFormat
 
-/// Drives the `GroupPlane` on one event loop. It has connections of its own, so transfers do not delay its questions.
+/// Drives the `GroupPlane` of one event loop. It has connections of its own, so transfers do not delay its questions.
 // Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.
-final class GroupDriver: GroupService, @unchecked Sendable {
+final class GroupDriver: @unchecked Sendable {
     typealias Completion = @Sendable (GroupOutcome) -> Void
 
     private enum Input: Sendable {
         case request(GroupRequest, group: ByteBuffer, client: UInt64, Completion)
         case event(GroupEvent)
         case ran([BatchResult])
-        case damage(group: ByteBuffer)
+        case inspect(group: ByteBuffer)
         case view(ClusterView)
         case reconnect(NodeID)
     }
@@ -33,13 +32,11 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     static let stopped: GroupFailure = GroupFailure(.unavailable, "this node is stopping: use another one")
     /// How often both ends of a connection look whether a large message is advancing.
     static let transferInterval: Duration = GroupLimits().tick
+    /// How long the upkeep is not told again that a group has changed, unless it begins a visit.
+    private static let changeInterval: Duration = .milliseconds(100)
 
-    /// The bytes in a sender's connection from which large outputs of reads are refused.
-    let answerQueueBytes: Int
-    let tables: TableDriver
-    let upkeep: UpkeepDriver
-    /// What other threads have left; `nil` once the driver has stopped.
-    private let inbox: Mutex<[Input]?> = Mutex([])
+    private let upkeep: UpkeepDriver
+    private let inbox: Inbox<Input>
     private let lastClient: Atomic<UInt64> = Atomic(0)
     private let shards: [ShardRunner]
     /// The shard of its event loop.
@@ -54,6 +51,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     /// Why the databases still have the limits of release 0.5.
     private var refusalOfLargeSteps: String?
     private var nextTransferPoll: Instant = .zero
+    private var nextChangeReports: [ByteBuffer: Instant] = [:]
     private var plane: GroupPlane
     private var effects: Effects<GroupEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
@@ -64,20 +62,14 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     private var timer: DeadlineTimer = DeadlineTimer()
 
     init(
-        in view: ClusterView, shards: [ShardRunner], control: ControlRunner, limits: DatabaseLimits, memoryLimit: Int?,
-        unread: UnreadAnswers, tableShardCount: Int
+        of plane: GroupPlane, in view: ClusterView, on shard: ShardRunner, among shards: [ShardRunner],
+        control: ControlRunner, upkeep: UpkeepDriver, limits: DatabaseLimits
     ) {
         (self.view, self.shards, self.control, self.limits) = (view, shards, control, limits)
-        shard = shards[shards.count - 1]
-        tables = TableDriver(
-            on: shard.eventLoop, observers: control.observers, unread: unread, shardCount: tableShardCount)
-        upkeep = UpkeepDriver(on: shard.eventLoop, control: control)
-        var own: GroupLimits = GroupLimits()
-        if let memoryLimit { own.cacheBytes = memoryLimit / 32 }
-        own.messageBytes = GroupLimits.largestMessageBytes
-        own.requestBytes = max(own.requestBytes, limits.queueBytes * 2)
-        answerQueueBytes = max(ConnectionQueries.queueLimit, limits.queueBytes / 8)
-        plane = GroupPlane(own: view.own, limits: own, seed: .random(in: 0 ... .max))
+        self.plane = plane
+        self.shard = shard
+        self.upkeep = upkeep
+        inbox = Inbox(on: shard.eventLoop)
     }
 
     // MARK: - From any thread
@@ -86,9 +78,6 @@ final class GroupDriver: GroupService, @unchecked Sendable {
         shard.eventLoop.execute {
             self.peers = PeerConnections(
                 with: dialer, on: self.shard.eventLoop, delegate: self, seed: .random(in: 0 ... .max))
-            self.upkeep.start(with: self)
-            self.handle(.view(self.view), at: Clock.now())
-            self.tables.start(with: self)
             self.takeTurn()
         }
     }
@@ -103,7 +92,10 @@ final class GroupDriver: GroupService, @unchecked Sendable {
 
     func receive(_ results: [BatchResult]) { post(.ran(results)) }
 
-    func noteDamage(in group: ByteBuffer) { post(.damage(group: group)) }
+    func noteDamage(in group: ByteBuffer) { upkeep.receive(.metDamage(group: group)) }
+
+    /// Tells the upkeep what this node knows of a group.
+    func inspect(_ group: ByteBuffer) { post(.inspect(group: group)) }
 
     func adopt(_ view: ClusterView) { post(.view(view)) }
 
@@ -113,10 +105,8 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     func stop() async {
         try? await shard.eventLoop.submit {
             self.timer.cancel()
-            self.upkeep.stop()
-            self.tables.stop()
             self.peers.take()?.close()
-            for case .request(_, _, _, let completion) in self.inbox.withLock({ $0.take() }) ?? [] {
+            for case .request(_, _, _, let completion) in self.inbox.close() {
                 completion(.notApplied(Self.stopped))
             }
             for completion in exchange(&self.clients, with: [:]).values { completion(.unknown(Self.stopped)) }
@@ -124,26 +114,15 @@ final class GroupDriver: GroupService, @unchecked Sendable {
     }
 
     @discardableResult
-    private func post(_ input: Input) -> Bool {
-        inbox.withLock { inbox in
-            if inbox?.isEmpty == true { shard.eventLoop.execute { self.takeTurn() } }
-            return inbox?.append(input) != nil
-        }
-    }
+    private func post(_ input: Input) -> Bool { inbox.post(input) { self.takeTurn() } }
 
     // MARK: - On the event loop
-
-    func inspect(_ group: ByteBuffer) -> GroupInspection {
-        shard.eventLoop.assertInEventLoop()
-        return GroupInspection(
-            of: group, in: control.storage.reader, under: view, sweepFailure: plane.sweepFailure(of: group))
-    }
 
     private func takeTurn() {
         shard.eventLoop.assertInEventLoop()
         guard let peers else { return }
         let now: Instant = Clock.now()
-        for input in inbox.withLock({ exchange(&$0, with: []) }) ?? [] { handle(input, at: now) }
+        for input in inbox.takeAll() { handle(input, at: now) }
         if nextTransferPoll <= now {
             nextTransferPoll = now.advanced(by: Self.transferInterval)
             for node in peers.pollTransfers() { plane.receive(.transferring(node), at: now, into: &effects) }
@@ -175,18 +154,19 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             plane.receive(event, at: now, into: &effects)
         case .ran(let results):
             for result in results { plane.receive(.ran(result), at: now, into: &effects) }
-        case .damage(let group):
-            upkeep.receive(.metDamage(group: group), at: now)
+        case .inspect(let group):
+            nextChangeReports[group] = nil
+            let inspection = GroupInspection(
+                of: group, in: control.storage.reader, under: view, sweepFailure: plane.sweepFailure(of: group))
+            upkeep.receive(.inspected(inspection, group: group))
         case .view(let next):
             view = next
             refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
             refusalOfLargeSteps = Capabilities.largeSteps.refusal(by: next.ring.members)
-            tables.adopt(next)
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
             plane.receive(.reachChanged(isMemberMissing: next.isMemberMissing), at: now, into: &effects)
-            upkeep.adopt(next)
         case .reconnect(let node):
             peers?.retry(node)
         }
@@ -216,7 +196,7 @@ final class GroupDriver: GroupService, @unchecked Sendable {
             }
         case .store(let call, let group, let number, let reserve):
             if case .swapHead = call, GroupKind(name: group)?.expiresPromptly == true {
-                upkeep.receive(.changed(group: group), at: now)
+                reportChange(of: group, at: now)
             }
             let keys: GroupKeys = .standard
             switch keys.request(for: call, of: group, reserve: reserve) {
@@ -233,6 +213,13 @@ final class GroupDriver: GroupService, @unchecked Sendable {
                 }
             }
         }
+    }
+
+    /// Has the upkeep visit a group soon. A report of each swap would keep waking its event loop.
+    private func reportChange(of group: ByteBuffer, at now: Instant) {
+        guard nextChangeReports[group, default: .zero] <= now else { return }
+        nextChangeReports[group] = now.advanced(by: Self.changeInterval)
+        upkeep.receive(.changed(group: group))
     }
 
     private var threads: BatchThreads {

@@ -6,23 +6,32 @@ import NodeMetrics
 import Ring
 import RowGroups
 import StateMachines
-import Synchronization
 import TableEngine
 
-/// Drives the `TablePlane` on the event loop of the ``GroupDriver``, which runs its steps.
+/// Drives the `TablePlane` of one event loop. Its steps go to the ``GroupDriver``s of their groups.
 // Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.
-final class TableDriver: TableService, @unchecked Sendable {
+final class TableDriver: @unchecked Sendable {
     typealias Completion = @Sendable (TableOutcome) -> Void
 
-    private static let warningInterval: Duration = .seconds(600)
+    /// Keeps the drivers of a node from repeating each other's lines in the log.
+    struct Warnings {
+        let collisions: LogThrottle = LogThrottle(interval: .seconds(600))
+        let shards: LogThrottle = LogThrottle(interval: .seconds(600))
+    }
 
-    /// The requests that other threads have left; `nil` once the driver has stopped.
-    private let inbox: Mutex<[(TableRequest, Completion)]?> = Mutex([])
+    private enum Input: Sendable {
+        case request(TableRequest, Completion)
+        case event(TableEvent)
+        indirect case view(ClusterView)
+    }
+
+    private let inbox: Inbox<Input>
     private let eventLoop: any EventLoop
     private let observers: NodeObservers
     private let plane: TablePlane
     private let replies: TableReplies
-    private var groups: GroupDriver?
+    private let warnings: Warnings
+    private var groups: GroupRouter?
     /// Why the cluster cannot have tables yet.
     private var refusal: GroupFailure?
     private var draftRefusal: GroupFailure?
@@ -30,39 +39,57 @@ final class TableDriver: TableService, @unchecked Sendable {
     private var clients: [UInt64: Completion] = [:]
     private var lastClient: UInt64 = 0
     private var timer: DeadlineTimer = DeadlineTimer()
-    private var nextWarning: Instant = Clock.now()
 
-    init(on eventLoop: any EventLoop, observers: NodeObservers, unread: UnreadAnswers, shardCount: Int) {
+    init(
+        on eventLoop: any EventLoop, observers: NodeObservers, unread: UnreadAnswers, pool: OutputPool,
+        shardCount: Int, warnings: Warnings
+    ) {
         self.observers = observers
         self.eventLoop = eventLoop
+        self.warnings = warnings
+        inbox = Inbox(on: eventLoop)
         var limits = TableLimits()
         limits.replyBytes = unread.limit
         limits.shardCount = shardCount
-        plane = TablePlane(limits: limits, seed: .random(in: 0 ... .max))
+        plane = TablePlane(limits: limits, pool: pool, seed: .random(in: 0 ... .max))
         replies = TableReplies(unread: unread, smallBytes: limits.smallOutputBytes)
     }
 
-    func perform(_ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping Completion) {
-        perform(request) { [replies] in replies.pass($0, on: eventLoop, to: completion) }
+    // MARK: - From any thread
+
+    func start(with groups: GroupRouter) {
+        eventLoop.execute {
+            self.groups = groups
+            self.takeTurn()
+        }
     }
 
-    /// Serves a request from any thread. Calls `completion` once, on any thread.
-    private func perform(_ request: TableRequest, completion: @escaping Completion) {
-        let isTaken: Bool = inbox.withLock { inbox in
-            if inbox?.isEmpty == true { eventLoop.execute { self.takeTurn() } }
-            return inbox?.append((request, completion)) != nil
-        }
-        if !isTaken { completion(.failure(.notApplied(GroupDriver.stopped))) }
+    /// Serves a request. Calls `completion` once, on the event loop that is given.
+    func perform(_ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping Completion) {
+        let reply: Completion = { [replies] in replies.pass($0, on: eventLoop, to: completion) }
+        if !post(.request(request, reply)) { reply(.failure(.notApplied(GroupDriver.stopped))) }
     }
+
+    func receive(_ event: TableEvent) { post(.event(event)) }
+
+    func receive(_ view: ClusterView) { post(.view(view)) }
+
+    /// Gives each request its outcome.
+    func stop() async {
+        try? await eventLoop.submit {
+            self.timer.cancel()
+            self.groups = nil
+            for case .request(_, let reply) in self.inbox.close() { reply(.failure(.notApplied(GroupDriver.stopped))) }
+            for reply in exchange(&self.clients, with: [:]).values { reply(.failure(.unknown(GroupDriver.stopped))) }
+        }.get()
+    }
+
+    @discardableResult
+    private func post(_ input: Input) -> Bool { inbox.post(input) { self.takeTurn() } }
 
     // MARK: - On the event loop
 
-    func start(with groups: GroupDriver) {
-        self.groups = groups
-        takeTurn()
-    }
-
-    func adopt(_ view: ClusterView) {
+    private func adopt(_ view: ClusterView) {
         plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
         plane.shareCommits(Capabilities.sharedCommits.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
@@ -72,65 +99,57 @@ final class TableDriver: TableService, @unchecked Sendable {
         plane.receive(.attemptsAreCounted(areCounted), at: Clock.now(), into: &effects)
     }
 
-    func stop() {
-        timer.cancel()
-        groups = nil
-        for (_, completion) in inbox.withLock({ $0.take() }) ?? [] {
-            completion(.failure(.notApplied(GroupDriver.stopped)))
-        }
-        for completion in exchange(&clients, with: [:]).values { completion(.failure(.unknown(GroupDriver.stopped))) }
-    }
-
     private func takeTurn() {
         eventLoop.assertInEventLoop()
         guard let groups else { return }
         let now: Instant = Clock.now()
         plane.note(unreadBytes: replies.unread.byteCount)
-        for (request, completion) in inbox.withLock({ exchange(&$0, with: []) }) ?? [] {
+        for input in inbox.takeAll() {
+            handle(input, at: now)
+            carryOutEffects(through: groups, at: now)
+            // The outputs of an operation that has ended have left the budget, and are unread replies now.
+            plane.note(unreadBytes: replies.unread.byteCount)
+        }
+        plane.expire(at: now, into: &effects)
+        carryOutEffects(through: groups, at: now)
+        timer.arm(at: plane.nextDeadline, now: now, on: eventLoop) {
+            self.timer.cancel()
+            self.takeTurn()
+        }
+    }
+
+    private func handle(_ input: Input, at now: Instant) {
+        switch input {
+        case .request(let request, let completion):
             let refusal: GroupFailure? =
                 switch request {
                 case .draft, .recover: draftRefusal
                 default: self.refusal
                 }
-            if let refusal {
-                completion(.failure(.notApplied(refusal)))
-                continue
-            }
+            if let refusal { return completion(.failure(.notApplied(refusal))) }
             lastClient += 1
             clients[lastClient] = completion
             plane.receive(.requested(request, client: lastClient), at: now, into: &effects)
+        case .event(let event):
+            plane.receive(event, at: now, into: &effects)
+        case .view(let view):
+            adopt(view)
         }
-        plane.expire(at: now, into: &effects)
-        carryOutEffects(through: groups, at: now)
     }
 
-    func receive(_ event: TableEvent) {
-        eventLoop.assertInEventLoop()
-        guard let groups else { return }
-        let now: Instant = Clock.now()
-        plane.note(unreadBytes: replies.unread.byteCount)
-        plane.receive(event, at: now, into: &effects)
-        carryOutEffects(through: groups, at: now)
-    }
-
-    private func carryOutEffects(through groups: GroupDriver, at now: Instant) {
+    private func carryOutEffects(through groups: GroupRouter, at now: Instant) {
         for effect in effects.takeAll() {
             switch effect {
             case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
-            case .endVisit(let group, let result): groups.upkeep.receive(.visited(result, group: group.name), at: now)
+            case .endVisit(let group, let result): groups.upkeep.receive(.visited(result, group: group.name))
             case .reportCollision(let table):
                 observers.count(.invocationCollision)
-                guard nextWarning <= now else { break }
-                nextWarning = now.advanced(by: Self.warningInterval)
-                observers.log?.noteCollision(in: table)
-            case .reportShards(let count, let setting): observers.log?.note(tableShards: count, setting: setting)
+                if warnings.collisions.admitLine(at: now) { observers.log?.noteCollision(in: table) }
+            case .reportShards(let count, let setting):
+                if warnings.shards.admitLine(at: now) { observers.log?.note(tableShards: count, setting: setting) }
             case .perform(let request, let group, let call):
                 _ = groups.perform(request, on: group) { self.receive(.answered($0, call: call)) }
             }
-        }
-        timer.arm(at: plane.nextDeadline, now: now, on: eventLoop) {
-            self.timer.cancel()
-            self.takeTurn()
         }
     }
 }

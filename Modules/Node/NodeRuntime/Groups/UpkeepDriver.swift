@@ -8,15 +8,21 @@ import StateMachines
 import Synchronization
 import TableEngine
 
-/// Drives the `GroupUpkeep` on the event loop of the ``GroupDriver``, which runs its programs.
-// Unchecked, because its variables are only used on that event loop, as it asserts.
+/// Drives the `GroupUpkeep` on one event loop. There is one for all groups, so a node scrubs one at a time.
+// Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.
 final class UpkeepDriver: @unchecked Sendable {
+    private enum Input: Sendable {
+        case event(UpkeepEvent)
+        case view(ClusterView)
+    }
+
     private static let names: [ByteBuffer] = GroupKind.all.map(\.name)
 
     private let reported: Mutex<[UpkeepProblem]> = Mutex([])
+    private let inbox: Inbox<Input>
     private let eventLoop: any EventLoop
     private let control: ControlRunner
-    private var groups: GroupDriver?
+    private var groups: GroupRouter?
     private var upkeep: GroupUpkeep = GroupUpkeep(of: names, at: Clock.now())
     private var effects: Effects<UpkeepEffect> = Effects()
     private var timer: DeadlineTimer = DeadlineTimer()
@@ -24,26 +30,48 @@ final class UpkeepDriver: @unchecked Sendable {
     init(on eventLoop: any EventLoop, control: ControlRunner) {
         self.eventLoop = eventLoop
         self.control = control
+        inbox = Inbox(on: eventLoop)
     }
 
-    /// What keeps failing. Any thread may ask.
+    // MARK: - From any thread
+
+    /// What keeps failing.
     var problems: [HealthProblem] { reported.withLock { $0.map(\.health) } }
+
+    func start(with groups: GroupRouter) {
+        eventLoop.execute {
+            self.groups = groups
+            self.takeTurn()
+        }
+    }
+
+    func stop() async {
+        try? await eventLoop.submit {
+            self.timer.cancel()
+            self.groups = nil
+            _ = self.inbox.close()
+        }.get()
+    }
+
+    func adopt(_ view: ClusterView) { inbox.post(.view(view)) { self.takeTurn() } }
+
+    func receive(_ event: UpkeepEvent) { inbox.post(.event(event)) { self.takeTurn() } }
 
     // MARK: - On the event loop
 
-    func start(with groups: GroupDriver) { self.groups = groups }
-
-    func stop() {
-        timer.cancel()
-        groups = nil
-    }
-
-    func adopt(_ view: ClusterView) { receive(.placed(view.placements(of: Self.names))) }
-
-    func receive(_ event: UpkeepEvent, at now: Instant = Clock.now()) {
+    private func takeTurn() {
         eventLoop.assertInEventLoop()
-        if case .visited(.failure, _) = event { control.observers.count(.failedVisit) }
-        upkeep.receive(event, at: now, into: &effects)
+        guard groups != nil else { return }
+        let now = Clock.now()
+        for input in inbox.takeAll() {
+            switch input {
+            case .event(let event):
+                if case .visited(.failure, _) = event { control.observers.count(.failedVisit) }
+                upkeep.receive(event, at: now, into: &effects)
+            case .view(let view):
+                upkeep.receive(.placed(view.placements(of: Self.names)), at: now, into: &effects)
+            }
+        }
         carryOutEffects(at: now)
     }
 
@@ -51,9 +79,9 @@ final class UpkeepDriver: @unchecked Sendable {
         guard let groups else { return }
         for effect in effects.takeAll() {
             switch effect {
-            case .inspect(let group): receive(.inspected(groups.inspect(group), group: group), at: now)
+            case .inspect(let group): groups.driver(of: group).inspect(group)
             case .visit(let group): visit(group, through: groups)
-            case .sweep(let group): groups.receive(.sweepIsDue(group: group))
+            case .sweep(let group): groups.driver(of: group).receive(.sweepIsDue(group: group))
             case .scrub(let request, let group): _ = groups.perform(request, on: group) { self.receive(.scrubbed($0)) }
             case .report(let troubles): report(UpkeepProblem.all(in: troubles))
             }
@@ -66,10 +94,10 @@ final class UpkeepDriver: @unchecked Sendable {
         }
     }
 
-    private func visit(_ group: ByteBuffer, through groups: GroupDriver) {
+    private func visit(_ group: ByteBuffer, through groups: GroupRouter) {
         switch GroupKind(name: group) {
         case .tables(let own):
-            groups.tables.receive(.visitIsDue(own))
+            groups.tables.main.receive(.visitIsDue(own))
         case .database(let number):
             _ = groups.perform(DatabaseVisit.request(for: number), on: group) { outcome in
                 let visit = DatabaseVisit(outcome)

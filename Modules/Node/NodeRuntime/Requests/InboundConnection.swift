@@ -41,7 +41,8 @@ final class InboundConnection: RPCConnectionDelegate {
     private var isUnflushed = false
     /// Whether a message was rejected before.
     private var hasRefused = false
-    private var hasAskedForGroups: Bool = false
+    /// The drivers that have had questions over this connection. Only their groups depend on it.
+    private var askedDrivers: [GroupDriver] = []
     private var awaitsRoomForBody: Bool = false
     /// The room of a client's frame for a group, while that arrives.
     private var claim: FrameBudget.Claim?
@@ -205,7 +206,7 @@ final class InboundConnection: RPCConnectionDelegate {
         claim = nil
         queries.cancelAll()
         // Its blocked commands must not take a value that cannot reach them.
-        if hasAskedForGroups { service.groups.receive(.lost(node)) }
+        for driver in askedDrivers { driver.receive(.lost(node)) }
         // If a connection ends during a read, `connectionReadComplete` is not called. Without this call, the operations
         // that were received would wait until something else happens on this event loop.
         shard.finishBatch()
@@ -222,10 +223,7 @@ final class InboundConnection: RPCConnectionDelegate {
             return try ReadBundles.unpack(reads: payload, over: id, into: &shard.pendingEvents)
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
-        case .group where isPeer:
-            if !exchange(&hasAskedForGroups, with: true) { watchTransfers() }
-            let asker: GroupCaller = GroupCaller(node: node, connection: id, requestID: frame.requestID)
-            return service.groups.receive(.asked(try GroupQuestion(decoding: &payload), by: asker))
+        case .group where isPeer: return ask(try GroupQuestion(decoding: &payload), requestID: frame.requestID)
         case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller, claimed: claim.take()))
         case .table: return try calls.callTables(&payload, for: caller, on: connection.eventLoop)
         case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
@@ -334,10 +332,19 @@ final class InboundConnection: RPCConnectionDelegate {
         if needsFlush { shard.flushLater(self) }
     }
 
+    private func ask(_ question: GroupQuestion, requestID: UInt64) {
+        let driver = service.groups.driver(of: question.group)
+        if askedDrivers.isEmpty { watchTransfers() }
+        if !askedDrivers.contains(where: { $0 === driver }) { askedDrivers.append(driver) }
+        driver.receive(.asked(question, by: GroupCaller(node: node, connection: id, requestID: requestID)))
+    }
+
     /// Tells the groups, for as long as the connection lasts, if the peer's pings wait behind a large message.
     private func watchTransfers() {
         guard connection.isOpen else { return }
-        if connection.pollTransfer() { service.groups.receive(.transferring(node)) }
+        if connection.pollTransfer() {
+            for driver in askedDrivers { driver.receive(.transferring(node)) }
+        }
         connection.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(GroupDriver.transferInterval)) {
             self.watchTransfers()
         }

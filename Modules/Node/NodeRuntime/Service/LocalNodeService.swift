@@ -21,7 +21,7 @@ final class LocalNodeService: NodeService, KeyService {
     let shards: [ShardRunner]
     let control: ControlRunner
     let backups: BackupService
-    let groups: GroupDriver
+    let groups: GroupRouter
     let sizes: SizeCache
     private let security: NodeGuard?
     private let nextShard = Atomic(0)
@@ -38,7 +38,7 @@ final class LocalNodeService: NodeService, KeyService {
 
     init(
         clusterName: String, valueByteLimit: Int, shards: [ShardRunner], control: ControlRunner, backups: BackupService,
-        groups: GroupDriver, security: NodeGuard?
+        groups: GroupRouter, security: NodeGuard?
     ) {
         self.security = security
         self.groups = groups

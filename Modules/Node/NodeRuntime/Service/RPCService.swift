@@ -25,7 +25,7 @@ struct RPCService: Sendable {
         self.node = node
     }
 
-    var groups: GroupDriver { node.groups }
+    var groups: GroupRouter { node.groups }
 
     /// Answers a request about the cluster, on any thread.
     func answer(

@@ -71,7 +71,7 @@ struct NodeAssembly {
         let backups: BackupService = BackupService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, directory: directory,
             control: control)
-        let groups: GroupDriver = GroupDriver(
+        let groups: GroupRouter = GroupRouter(
             in: view, shards: shards, control: control,
             limits: configuration.databaseLimits,
             memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers,
@@ -87,7 +87,7 @@ struct NodeAssembly {
         for shard in shards {
             shard.start(view: view, dialer: dialer, randomSeed: generator.next(), shards: shards, control: control)
         }
-        groups.start(dialer: dialer)
+        groups.start(view: view, dialer: dialer)
         control.start(
             dialer: dialer, shards: shards, groups: groups, datagrams: datagrams,
             seeds: GossipSeeds(configuration.seeds),

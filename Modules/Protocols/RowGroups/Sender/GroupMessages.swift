@@ -26,7 +26,7 @@ package struct GroupQuestion: Equatable, Sendable {
         case withdraw(number: UInt64)
     }
 
-    let group: ByteBuffer
+    package let group: ByteBuffer
     let sender: UInt64
     package let call: UInt64
     /// The requests whose receipts can go.
