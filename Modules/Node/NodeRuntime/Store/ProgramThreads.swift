@@ -11,8 +11,9 @@ import StateMachines
 struct ProgramThreads: Sendable {
     /// The node's memory for each thread, in bytes. The reserve of that much holds the largest heap of a Lua.
     private static let memoryPerThread: Int = 256 << 20
-    private static let countLimit: Int = 4
-    private static let databaseCountLimit: Int = 8
+    /// The numbers within which the threads follow the cores. Slow programs need several even on one core.
+    private static let countRange: ClosedRange<Int> = 4...64
+    private static let databaseCountRange: ClosedRange<Int> = 8...16
 
     private let threads: NIOThreadPool
     private let databaseThreads: NIOThreadPool
@@ -20,13 +21,20 @@ struct ProgramThreads: Sendable {
     private let time: ClusterTime
 
     init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime, memoryLimit: Int?) {
-        let affordable = (memoryLimit ?? .max) / Self.memoryPerThread
-        threads = NIOThreadPool(numberOfThreads: min(max(affordable, 2), Self.countLimit))
-        databaseThreads = NIOThreadPool(numberOfThreads: min(2 + affordable / 2, Self.databaseCountLimit))
+        let counts = Self.counts(cores: UsableCores.current, memoryLimit: memoryLimit)
+        threads = NIOThreadPool(numberOfThreads: counts.shared)
+        databaseThreads = NIOThreadPool(numberOfThreads: counts.forDatabases)
         self.interpreter = interpreter
         self.time = time
         threads.start()
         databaseThreads.start()
+    }
+
+    static func counts(cores: Int, memoryLimit: Int?) -> (shared: Int, forDatabases: Int) {
+        func wanted(in range: ClosedRange<Int>) -> Int { min(max(cores, range.lowerBound), range.upperBound) }
+        let affordable = (memoryLimit ?? .max) / memoryPerThread
+        let shared: Int = min(max(affordable, 2), wanted(in: countRange))
+        return (shared, min(2 + affordable / 2, wanted(in: databaseCountRange)))
     }
 
     /// Performs a run when it is its turn. After ``stop()``, `completion` is not called.
