@@ -43,8 +43,8 @@ package enum GroupEffect: Sendable {
     case answer(GroupAnswer, to: GroupCaller)
     /// Make a call, and report its result. Its number is below 2⁶². A write may be allowed a part of the reserve.
     case store(StoreCall, group: ByteBuffer, call: UInt64, reserve: ReservePart?)
-    /// Perform a batch, and report its result.
-    case run(GroupBatch)
+    /// Perform a batch, and report its result. It is boxed, or each effect would have its size.
+    indirect case run(GroupBatch)
 }
 
 /// What the parts of a plane share while they handle an event for one group.

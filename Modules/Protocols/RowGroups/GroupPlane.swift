@@ -29,6 +29,8 @@ package struct GroupPlane: StateMachine {
     private var calls: [UInt64: SlotID] = [:]
     /// The ledgers with accounts outlast their groups, or a pause would give a producer a new allowance.
     private var idleLedgers: [ByteBuffer: ReserveLedger] = [:]
+    /// The effects that are being passed on, the next one last. It keeps its memory between events.
+    private var passing: [GroupEffect] = []
 
     /// Creates a plane. The seed has to differ for each plane and process, because IDs are drawn from it.
     package init(own: NodeID, limits: GroupLimits = GroupLimits(), cache: PageCache? = nil, seed: UInt64) {
@@ -167,7 +169,9 @@ package struct GroupPlane: StateMachine {
     /// Gives the effects to the driver, except for the messages between this node's own sender and runner.
     private mutating func pass(into effects: inout Effects<GroupEffect>) {
         while !context.effects.isEmpty {
-            for effect in exchange(&context.effects, with: []) {
+            swap(&passing, &context.effects)
+            passing.reverse()
+            while let effect = passing.popLast() {
                 switch effect {
                 case .ask(let question, own):
                     handle(.asked(question, by: GroupCaller(node: own)))

@@ -128,7 +128,7 @@ final class GroupDriver: @unchecked Sendable {
             for node in peers.pollTransfers() { plane.receive(.transferring(node), at: now, into: &effects) }
         }
         plane.expire(at: now, into: &effects)
-        for effect in effects.takeAll() { carryOut(effect, at: now) }
+        effects.drain { carryOut($0, at: now) }
         if !shortBatches.isEmpty { threads.run(exchange(&shortBatches, with: [])[...]) }
         peers.flush()
         for (connection, own) in exchange(&answers, with: [:]) {

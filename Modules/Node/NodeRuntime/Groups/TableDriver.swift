@@ -138,7 +138,7 @@ final class TableDriver: @unchecked Sendable {
     }
 
     private func carryOutEffects(through groups: GroupRouter, at now: Instant) {
-        for effect in effects.takeAll() {
+        effects.drain { effect in
             switch effect {
             case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
             case .endVisit(let group, let result): groups.upkeep.receive(.visited(result, group: group.name))

@@ -47,7 +47,8 @@ package struct GroupBatch: Sendable {
 package struct BatchResult: Sendable {
     enum Kind: Sendable {
         case needsPage(PageReference)
-        case proposes(Proposal)
+        /// Boxed, or each event would have its size.
+        indirect case proposes(Proposal)
     }
 
     /// What takes effect if the head is still the batch's.
