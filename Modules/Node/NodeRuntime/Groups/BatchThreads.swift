@@ -18,7 +18,7 @@ struct BatchThreads: Sendable {
     private static let sharedTime: Duration = .milliseconds(1)
 
     let storage: StorageRunner
-    let view: ClusterView
+    let tokenSpace: TokenSpace
     let limits: DatabaseLimits
     let driver: GroupDriver
 
@@ -42,19 +42,20 @@ struct BatchThreads: Sendable {
 
     private func perform(_ given: GroupBatch) -> BatchResult {
         let end: Instant = Clock.now().advanced(by: Self.batchTime)
-        let kind = GroupKind(name: given.group)
+        let group = given.group
+        let kind = GroupKind(name: group)
         let interpreters = GroupInterpreters(databases: limits, scripts: RedisInterpreter.run(_:in:))
         var batch = given
         batch.limits.messageBytes = GroupLimits.messageBytes
         if case .database = kind { limits.widen(&batch.limits) }
-        return batch.perform { (program, rows) throws(GroupFailure) in
+        return batch.perform { [storage, driver] (program, rows) throws(GroupFailure) in
             defer {
-                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: given.group) }
+                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: group) }
             }
             return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
-        } load: { name in
-            let key: ByteBuffer = GroupKeys.standard.page(name, of: given.group)
-            return (try? storage.read(token: view.ring.tokenSpace.token(of: key).value, key: key)).flatMap(
+        } load: { [storage, tokenSpace] name in
+            let key: ByteBuffer = GroupKeys.standard.page(name, of: group)
+            return (try? storage.read(token: tokenSpace.token(of: key).value, key: key)).flatMap(
                 GroupKeys.slice)
         } isOver: {
             Clock.now() >= end

@@ -224,7 +224,7 @@ final class GroupDriver: @unchecked Sendable {
 
     private var threads: BatchThreads {
         let current = refusalOfLargeSteps == nil ? limits : limits.besideEarlierReleases
-        return BatchThreads(storage: control.storage, view: view, limits: current, driver: self)
+        return BatchThreads(storage: control.storage, tokenSpace: view.ring.tokenSpace, limits: current, driver: self)
     }
 }
 
