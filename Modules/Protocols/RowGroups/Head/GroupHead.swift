@@ -89,15 +89,16 @@ extension GroupHead {
     }
 }
 
-/// What a group's register has had at some time. Both parts are `nil` if it had no value.
-struct KnownHead: Sendable {
+/// What a group's register has had at some time. Both parts are `nil` if it had no value. It is a class,
+/// because each batch and proposal has one, and a copy of a head retains many buffers.
+final class KnownHead: Sendable {
     static let absent: KnownHead = KnownHead(GroupHead(id: 0))
 
     let head: GroupHead?
     let bytes: ByteBuffer?
 
     /// Whether the register's value is lost, and the head is a stand-in that only its runner has.
-    var isLost: Bool { head != nil && bytes == nil }
+    var isLost: Bool { bytes == nil && head != nil }
 
     init(standIn: GroupHead) {
         head = standIn
