@@ -2,7 +2,7 @@ import StateMachines
 import Storage
 import Synchronization
 
-/// A file system that notes the reads of another one.
+/// A file system that notes the reads of another one, and the zeros that it writes ahead.
 final class MeteredDisk: FileSystem {
     struct Read {
         let path: String
@@ -27,18 +27,26 @@ final class MeteredDisk: FileSystem {
             try read(byteCount, at: offset)
         }
 
+        func preallocate(_ byteCount: Int) throws(StorageFailure) {
+            let added = max(byteCount - (try file.byteCount()), 0)
+            disk.zeros.withLock { $0 += added }
+            try file.preallocate(byteCount)
+        }
+
         func byteCount() throws(StorageFailure) -> Int { try file.byteCount() }
-        func preallocate(_ byteCount: Int) throws(StorageFailure) { try file.preallocate(byteCount) }
         func write(_ pieces: [ByteBuffer], at offset: Int) throws(StorageFailure) { try file.write(pieces, at: offset) }
         func dataSync() throws(StorageFailure) { try file.dataSync() }
     }
 
     private let disk: any FileSystem
     private let log = Mutex<[Read]>([])
+    private let zeros: Mutex<Int> = Mutex(0)
 
     init(_ disk: any FileSystem) {
         self.disk = disk
     }
+
+    var zeroCount: Int { zeros.withLock { $0 } }
 
     /// Returns the reads that `body` causes.
     func reads(during body: () throws -> Void) rethrows -> [Read] {

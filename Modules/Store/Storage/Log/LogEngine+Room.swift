@@ -14,9 +14,10 @@ extension LogEngine {
         }
     }
 
-    /// Makes sure that `byteCount` bytes fit after the end of the log. Unless the batch is large, the new space is
+    /// Makes sure that `byteCount` bytes fit after the end of the log. Unless batches are large, the new space is
     /// filled with zeros, so that syncs change no metadata.
     func makeRoom(for byteCount: Int, _ use: SpaceUse, _ writer: inout Writer) throws(StorageFailure) {
+        if !writer.isIdle { writer.meanBatchByteCount += (byteCount - writer.meanBatchByteCount) / 16 }
         guard let active = writer.active, active.end + byteCount <= active.capacity else {
             try openSegment(for: byteCount, use, &writer)
             return
@@ -27,7 +28,8 @@ extension LogEngine {
         let target = try extent(from: active.allocated, needed: needed, wanted: wanted, use, &writer)
         // If space may run out, the zeros also show that before the batch is written.
         let hasAmpleSpace = reserve.byteCount > 0 && target == wanted && !writer.isShort
-        if byteCount < configuration.largeBatchByteCount || !hasAmpleSpace {
+        let expectedByteCount = writer.isIdle ? byteCount : writer.meanBatchByteCount
+        if expectedByteCount < configuration.largeBatchByteCount || !hasAmpleSpace {
             try active.file.preallocate(target)
         }
         writer.active?.allocated = target

@@ -19,9 +19,9 @@ public final class LogEngine: StorageEngine {
         /// metadata. Writes wait for these bytes, and replicas need them at nearly the same time, so a quorum does not
         /// hide a long wait.
         public var preallocationByteCount = 512 << 10
-        /// The size in bytes from which a batch gets no zeros ahead of it: it costs more to write its blocks twice than
-        /// to sync the length of the file.
-        public var largeBatchByteCount = 192 << 10
+        /// The mean size of recent batches, in bytes, from which they get no zeros ahead of them: it costs more to
+        /// write their blocks twice than to sync the length of the file.
+        public var largeBatchByteCount = 16 << 10
         /// The bytes of the disk that new values leave free, for operations that empty a full store (``SpaceUse``).
         /// With `nil`, this is the size of the file system divided by ``reserveDivisor``, within ``reserveLimits``.
         public var reservedByteCount: Int?
@@ -221,6 +221,8 @@ struct Writer: Sendable {
     /// read.
     var lossSequence: UInt64 = 0
     var encoder = BatchEncoder()
+    /// A moving average, without the copies that an idle store makes.
+    var meanBatchByteCount: Int = 0
     /// Whether a batch failed, although peers may know what the layers above made of it, or something else could not be
     /// written. The next start then reports an unclean stop.
     var hasRefused = false
