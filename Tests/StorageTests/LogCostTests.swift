@@ -17,4 +17,41 @@ struct LogCostTests {
         // Each segment begins with one extent of zeros.
         #expect(log.meter.zeroCount == (areSmall ? 3 : 1) * log.engine.configuration.preallocationByteCount)
     }
+
+    /// Returns a log whose first segment has these keys, each followed by 20 KB of garbage.
+    private func sparseLog(with keys: [Key]) throws -> KeyedLog {
+        let log = try KeyedLog { $0.segmentByteCount = 512 << 10 }
+        for number in 0..<30 {
+            if number < keys.count { try log.set([keys[number]], valueCount: 3000) }
+            try log.set([Key("head".utf8)], valueCount: 20_000)
+        }
+        return log
+    }
+
+    private func valueCount(of key: Key, in log: KeyedLog) throws -> Int? {
+        try log.engine.get(.objects, token: token(of: key), key: ByteBuffer(bytes: key))?.value.readableBytes
+    }
+
+    @Test func `compaction reads only the live records of a sparse segment`() throws {
+        let keys = numberedKeys(0..<20)
+        let log = try sparseLog(with: keys)
+        let reads = try log.meter.reads { try log.compact() }
+        #expect(reads.ofSegments.map(\.byteCount) == Array(repeating: 3072, count: 20))
+        #expect(try log.segments == [2])
+        for key in keys { #expect(try valueCount(of: key, in: log) == 3000) }
+    }
+
+    @Test func `a sparse segment keeps its damaged record, and one that is dropped meanwhile stays dropped`() throws {
+        let keys = numberedKeys(0..<4)
+        var log = try sparseLog(with: keys)
+        try log.damage(keys[2])
+        #expect(try log.engine.compactStep(budget: 4 << 10).hasMore)
+        try log.set([keys[3]], valueCount: nil)
+        try log.compact()
+        #expect(log.engine.takeDamage().map(\.tokens) == [[token(of: keys[2])]])
+        log = try log.restarted()
+        #expect(try valueCount(of: keys[1], in: log) == 3000)
+        #expect(throws: StorageFailure.damaged) { try valueCount(of: keys[2], in: log) }
+        #expect(try valueCount(of: keys[3], in: log) == nil)
+    }
 }

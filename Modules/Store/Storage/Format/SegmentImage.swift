@@ -96,7 +96,7 @@ struct SegmentImage: Sendable {
         return nil
     }
 
-    /// Returns every record with an intact head in a damaged range.
+    /// Returns every record with an intact head in a range, which may be damaged.
     func salvage(_ range: Range<Int>) -> [Item] {
         var items: [Item] = []
         var position = range.lowerBound

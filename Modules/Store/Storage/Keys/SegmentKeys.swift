@@ -1,5 +1,4 @@
 import StateMachines
-import Synchronization
 
 /// The keys of the objects in a part of a segment, as read from the log.
 struct SegmentKeys {
@@ -18,7 +17,7 @@ struct SegmentKeys {
     init(of segment: SegmentState, from offset: Int, in engine: LogEngine) throws(StorageFailure) {
         if (try? readHeads(of: segment, from: offset)) == true { return }
         var unknown: [IndexEntry] = []
-        for (token, slot) in engine.slots(in: segment.number) {
+        for (token, slot) in engine.slots(of: .objects, in: segment.number) where !slot.isDrop {
             if let start = try? Candidate(slot: slot, segment: segment).readStart() {
                 builder.add(start.key, token: token, sequence: slot.sequence)
             } else {
@@ -54,24 +53,5 @@ struct SegmentKeys {
             if position == start, wasLong { return false }
         }
         return true
-    }
-}
-
-extension LogEngine {
-    /// Returns the slots of the objects in a segment. O(keys), in steps between which others can use the index.
-    fileprivate func slots(in segment: UInt32) -> [(token: UInt64, slot: Slot)] {
-        var found: [(token: UInt64, slot: Slot)] = []
-        var (cursor, left): (ScanCursor?, Int) = (nil, 0)
-        while left == 0 {
-            left = 4096
-            catalog.withLock { catalog in
-                catalog[.objects].walk(from: 0, after: cursor, through: .max) { token, slot in
-                    if slot.segment == segment, !slot.isDrop { found.append((token, slot)) }
-                    (cursor, left) = (ScanCursor(token: token, sequence: slot.sequence), left - 1)
-                    return left > 0
-                }
-            }
-        }
-        return found
     }
 }

@@ -25,7 +25,7 @@ extension LogEngine {
         var items: [SegmentImage.Item] = []
         var failures = 0
         var attempts = 3
-        for slot in liveSlots(in: segment.number, from: offset) {
+        for slot in liveSlots(in: segment.number) where slot.offset >= offset {
             guard let bytes = segment.read(slot, attempts: attempts) else {
                 failures += 1
                 guard failures <= Self.badRecordLimit else {
@@ -44,20 +44,6 @@ extension LogEngine {
             items += image.salvage(slot.offset..<image.end)
         }
         return items
-    }
-
-    /// Returns the slots that point into a segment from an offset on, in the order of their offsets.
-    private func liveSlots(in segment: UInt32, from offset: Int) -> [Slot] {
-        var slots: [Slot] = []
-        for space in Space.allCases {
-            catalog.withLock { catalog in
-                catalog[space].walk(from: 0, after: nil, through: .max) { _, slot in
-                    if slot.segment == segment, slot.offset >= offset { slots.append(slot) }
-                    return true
-                }
-            }
-        }
-        return slots.sorted { $0.offset < $1.offset }
     }
 
     /// Returns whether a record was given up because the disk fails to read it (``StorageEngine/isGivenUp(_:in:)``).

@@ -34,13 +34,14 @@ extension LogEngine {
             writer.compaction = nil
             return CompactionProgress(hasMore: true)
         }
-        let offset = writer.compaction?.offset ?? SegmentHeader.byteCount
+        var compaction = writer.compaction ?? beginCompaction(of: segment)
+        let offset = compaction.offset
         var progress = CompactionProgress(hasMore: true)
         var next = segment.end
         if offset < segment.end, segment.liveBytes > 0 {
             let items: [SegmentImage.Item]
-            if let chunk = try readChunk(of: segment, from: offset, budget: budget) {
-                (items, next) = (chunk.items, chunk.end)
+            if let part = try readPart(of: segment, for: &compaction, budget: budget) {
+                (items, next) = part
             } else {
                 // If anything fails from here on, other segments come first for a while.
                 writer.compaction = nil
@@ -52,7 +53,8 @@ extension LogEngine {
             }
             progress.bytesCopied = try copyLive(items, of: segment, &writer)
         }
-        writer.compaction = Writer.Compaction(segment: number, offset: next)
+        compaction.offset = next
+        writer.compaction = compaction
         if next >= segment.end {
             progress.bytesFreed = try release(segment, &writer)
             progress.hasMore = chooseSegment(&writer) != nil
@@ -74,6 +76,31 @@ extension LogEngine {
                     && !segment.condition.keepsDamage && !segment.condition.awaitsStart && segment.nextTry <= choices
             }?.number
         }
+    }
+
+    private func beginCompaction(of segment: SegmentState) -> Writer.Compaction {
+        let isSparse = LiveRanges.suits(segment, entryCount: catalog.withLock { $0.entryCount })
+        return Writer.Compaction(
+            segment: segment.number, offset: SegmentHeader.byteCount,
+            ranges: isSparse ? LiveRanges(liveSlots(in: segment.number).filter { $0.offset < segment.end }) : nil)
+    }
+
+    /// Returns the next records that may be live, and the offset at which to continue; `nil` if a read fails.
+    private func readPart(
+        of segment: SegmentState, for compaction: inout Writer.Compaction, budget: Int
+    ) throws(StorageFailure) -> (items: [SegmentImage.Item], end: Int)? {
+        guard let ranges = compaction.ranges?.take(budget: budget) else {
+            return try readChunk(of: segment, from: compaction.offset, budget: budget).map { ($0.items, $0.end) }
+        }
+        for range in ranges.dropFirst() { segment.file.prefetch(range.count, at: range.lowerBound) }
+        var items: [SegmentImage.Item] = []
+        for range in ranges {
+            guard let image = try readImage(of: segment, from: range.lowerBound, byteCount: range.count) else {
+                return nil
+            }
+            items += image.salvage(range)
+        }
+        return (items, compaction.ranges?.next ?? segment.end)
     }
 
     /// Returns the records of whole batches from an offset on, about `budget` bytes of them, the offset at which they

@@ -100,6 +100,31 @@ extension LogEngine {
         }
     }
 
+    /// Returns the slots of a space that point into a segment. O(keys), in steps between which others can use the
+    /// index.
+    func slots(of space: Space, in segment: UInt32) -> [(token: UInt64, slot: Slot)] {
+        var found: [(token: UInt64, slot: Slot)] = []
+        var cursor: ScanCursor?
+        var left = 0
+        while left == 0 {
+            left = 4096
+            catalog.withLock { catalog in
+                catalog[space].walk(from: 0, after: cursor, through: .max) { token, slot in
+                    if slot.segment == segment { found.append((token, slot)) }
+                    cursor = ScanCursor(token: token, sequence: slot.sequence)
+                    left -= 1
+                    return left > 0
+                }
+            }
+        }
+        return found
+    }
+
+    /// Returns those of all spaces, in the order of their offsets.
+    func liveSlots(in segment: UInt32) -> [Slot] {
+        Space.allCases.flatMap { slots(of: $0, in: segment).map(\.slot) }.sorted { $0.offset < $1.offset }
+    }
+
     /// Reads several records (``StorageEngine/read(_:in:)``).
     public func read(_ entries: [IndexEntry], in space: Space) throws(StorageFailure) -> [Record?] {
         var records = [Record?](repeating: nil, count: entries.count)

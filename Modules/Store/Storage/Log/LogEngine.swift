@@ -195,6 +195,8 @@ struct Writer: Sendable {
     struct Compaction: Sendable {
         var segment: UInt32
         var offset: Int
+        /// What is left to read, or `nil` if all batches are read.
+        var ranges: LiveRanges?
     }
 
     /// The offset in a segment from which on batches may not be on disk.

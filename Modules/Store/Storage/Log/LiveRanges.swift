@@ -1,0 +1,40 @@
+/// The parts of a sealed segment that have live records, so that compaction need not read the rest.
+struct LiveRanges: Sendable {
+    /// The number of bytes that cost as much to read and check as a further system call does.
+    private static let callByteCount: Int = 4 << 10
+    /// The garbage for each entry of the index, in bytes, from which a walk of the index pays.
+    private static let garbagePerEntry: Int = 256
+
+    private var rest: ArraySlice<Slot>
+
+    /// Takes the slots of the live records, in the order of their offsets.
+    init(_ slots: [Slot]) {
+        rest = slots[...]
+    }
+
+    /// Returns whether to look for the live records of a segment in an index of this size. A segment with damage is
+    /// read in full.
+    static func suits(_ segment: SegmentState, entryCount: Int) -> Bool {
+        segment.liveBytes > 0 && !segment.needsRescue && segment.end - segment.liveBytes >= garbagePerEntry * entryCount
+    }
+
+    /// The offset of the next record, or `nil` after the last.
+    var next: Int? { rest.first?.offset }
+
+    /// Removes and returns ranges of whole records, which cost about as much as reading `budget` bytes.
+    mutating func take(budget: Int) -> [Range<Int>] {
+        var ranges: [Range<Int>] = []
+        var cost = 0
+        while cost < budget, let slot = rest.popFirst() {
+            let end = slot.offset + slot.byteCount
+            if let last = ranges.last, slot.offset - last.upperBound <= Self.callByteCount {
+                cost += end - last.upperBound
+                ranges[ranges.count - 1] = last.lowerBound..<end
+            } else {
+                cost += slot.byteCount + (ranges.isEmpty ? 0 : Self.callByteCount)
+                ranges.append(slot.offset..<end)
+            }
+        }
+        return ranges
+    }
+}
