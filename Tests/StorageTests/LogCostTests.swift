@@ -1,3 +1,4 @@
+import Causality
 import StateMachines
 import Testing
 import VirtualDisk
@@ -53,5 +54,27 @@ struct LogCostTests {
         #expect(try valueCount(of: keys[1], in: log) == 3000)
         #expect(throws: StorageFailure.damaged) { try valueCount(of: keys[2], in: log) }
         #expect(try valueCount(of: keys[3], in: log) == nil)
+    }
+
+    @Test func `a discard reads only the start of its page, and spares another with the same token`() throws {
+        let log = try KeyedLog()
+        let key = ClosedKeys.start(of: .page, at: 1)
+        let dot = Dot(actor: ActorID(node: NodeID(high: 0, low: 1), epoch: 1), counter: 1)
+        let bytes = ByteBuffer(repeating: 7, count: 30_000)
+        let page = Object(Sibling(dot: dot, timestamp: .zero, content: .value(bytes, contentType: "")))
+        var batch = Batch(reader: log.reader)
+        batch.put(page, epoch: 1, token: 5, key: key, replacing: nil)
+        try log.engine.append(batch.records, durability: .sync)
+        batch.removeAll()
+        var discarder = PageDiscarder()
+        try discarder.discard(token: 5, key: ClosedKeys.start(of: .page, at: 2), in: &batch)
+        #expect(batch.records.isEmpty)
+        let reads = try log.meter.reads {
+            try discarder.discard(token: 5, key: key, in: &batch)
+            try log.engine.append(batch.records, durability: .sync)
+        }
+        #expect(reads.map(\.byteCount) == [RecordStart.byteCount])
+        #expect(log.reader.entries(of: 5).isEmpty)
+        #expect(discarder.tombstone(replacing: page, key: key) != nil)
     }
 }

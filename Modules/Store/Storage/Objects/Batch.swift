@@ -107,6 +107,15 @@ struct Batch {
             isKnown: ObjectReader.isNewest(stored.object, sequence: record.sequence, loss: loss))
     }
 
+    /// Returns the entry of a key's value, if the batch has not changed it, and it is alone under its token. Reads only
+    /// the start of the record, to compare the key.
+    func entry(ofValueAt token: UInt64, key: ByteBuffer) -> IndexEntry? {
+        guard lastOperations[Name(token: token, key: key)] == nil else { return nil }
+        let entries = reader.entries(of: token)
+        guard entries.count == 1, !entries[0].isDeleted else { return nil }
+        return reader.logEngine?.start(of: entries[0])?.key == key ? entries[0] : nil
+    }
+
     /// Returns the sequence number of the key's record if the index shows that `object` has replaced just that state.
     func record(replacedBy object: Object, token: UInt64, key: ByteBuffer) -> UInt64? {
         // Under pressure, the size of the old copy matters. After a loss, the index may lack a newer one.

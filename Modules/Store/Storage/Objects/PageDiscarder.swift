@@ -30,20 +30,29 @@ struct PageDiscarder {
 
     /// Drops the copy of a page, even a damaged one.
     mutating func discard(token: UInt64, key: ByteBuffer, in batch: inout Batch) throws(StorageFailure) {
-        let copy = try batch.localCopy(token: token, key: key)
-        // A tombstone stays for its round of reaping, in which all owners have to confirm it.
-        guard !copy.isNew, copy.object?.isDeleted(at: 0) != true else { return }
+        let sequence: UInt64?
+        let hash: UInt64?
+        if let entry = batch.entry(ofValueAt: token, key: key) {
+            sequence = entry.sequence
+            hash = entry.hash
+        } else {
+            let copy = try batch.localCopy(token: token, key: key)
+            // A tombstone stays for its round of reaping, in which all owners have to confirm it.
+            guard !copy.isNew, copy.object?.isDeleted(at: 0) != true else { return }
+            sequence = copy.sequence
+            hash = copy.object?.hash(key: key)
+        }
         guard batch.hasRoom(for: key.readableBytes, .delete) else { throw .full }
-        batch.drop(token: token, key: key, replacing: copy.sequence)
-        guard let object = copy.object, !PlantedBug.discardedPageReturns.isPlanted else { return }
+        batch.drop(token: token, key: key, replacing: sequence)
+        guard let hash, !PlantedBug.discardedPageReturns.isPlanted else { return }
         if recent.count == Self.hashLimit { earlier = exchange(&recent, with: []) }
-        recent.insert(Self.hash(of: object, key: key))
+        recent.insert(hash & Self.hashMask)
     }
 
     /// Returns the tombstone to merge in place of another node's copy, if this store has discarded the same one lately.
     func tombstone(replacing incoming: Object, key: ByteBuffer) -> Object? {
         guard ClosedKeys.isPage(key) else { return nil }
-        let hash = Self.hash(of: incoming, key: key)
+        let hash = incoming.hash(key: key) & Self.hashMask
         guard recent.contains(hash) || earlier.contains(hash) else { return nil }
         // The counter comes from another node.
         guard incoming.context.highestCounter(of: Self.actor) < Dot.counterLimit else { return nil }
@@ -52,7 +61,5 @@ struct PageDiscarder {
         return object
     }
 
-    private static func hash(of object: Object, key: ByteBuffer) -> UInt64 {
-        object.hash(key: key) & (PlantedBug.livePagePassesAsDiscarded.isPlanted ? 0xff : .max)
-    }
+    private static var hashMask: UInt64 { PlantedBug.livePagePassesAsDiscarded.isPlanted ? 0xff : .max }
 }
