@@ -50,6 +50,7 @@ private final class Replica: LocalGroup {
                 keeper.note(head: new)
             case .page(let name, let new?):
                 pages[name] = new
+                keeper.note(stored: name, bytes: new)
             case .page(let name, nil):
                 earlierPages[name] = pages.removeValue(forKey: name)
                 keeper.note(deleted: name)
@@ -106,6 +107,29 @@ private final class Replica: LocalGroup {
         replica.reads = 0
         #expect(replica.commit([.head(tree.head.encoded)]) == [])
         #expect(replica.reads == 0)
+    }
+
+    @Test func `a member reads no page of a small tree that it has seen grow`() throws {
+        let tree = try StoredTree(rows: 0)
+        let replica = Replica(of: tree)
+        var deleteCount = 0
+        for first in [0, 20, 40, 0, 20, 40, 10, 30] {
+            let swap = try change(first..<first + 20, in: tree)
+            for batch in [swap.pages, [swap.head], swap.deletes] { #expect(replica.commit(batch) == []) }
+            deleteCount += swap.deletes.count
+        }
+        #expect(deleteCount > 0)
+        #expect(replica.reads == 0)
+    }
+
+    @Test func `replaced pages are spared once the head has gone back to them`() throws {
+        let tree = try StoredTree(rows: 400)
+        let replica = Replica(of: tree)
+        let first = tree.head.encoded
+        let swap = try change(0..<100, in: tree)
+        for batch in [swap.pages, [swap.head], [.head(first)], swap.deletes] { replica.commit(batch) }
+        #expect(replica.record == first)
+        #expect(replica.spared.count == swap.deletes.count)
     }
 
     @Test(arguments: 0..<8 as Range<UInt64>)

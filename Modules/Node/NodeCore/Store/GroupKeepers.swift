@@ -74,8 +74,11 @@ struct GroupKeepers {
             if let page = try? GroupKeys.standard.name(ofPage: key) { groups[index].keeper.note(deleted: page) }
         case .pageIsHandedOver:
             groups[index].keeper.noteHandover()
-        case .pageArrives:
-            break
+        case .pageArrives(let object):
+            guard let page = try? GroupKeys.standard.name(ofPage: key), let bytes = GroupKeys.slice(of: object) else {
+                return
+            }
+            groups[index].keeper.note(stored: page, bytes: bytes)
         }
     }
 

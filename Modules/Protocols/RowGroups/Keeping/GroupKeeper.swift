@@ -50,6 +50,8 @@ package struct GroupKeeper {
     private var wholeTop: PageReference?
     private var isHeadReadable: Bool
     private var deleted: [PageName] = []
+    /// Pages of the previous whole state that the last one lacks. Their deletes need no read. Never iterated.
+    private var replaced: Set<PageName> = []
     private var isHandingOver: Bool = false
     private var check: WholenessCheck
     private var outline: TreeOutline = TreeOutline()
@@ -78,6 +80,8 @@ package struct GroupKeeper {
         isHeadReadable = root != nil || head == nil
     }
 
+    package mutating func note(stored page: PageName, bytes: ByteBuffer) { outline.remember(page, bytes: bytes) }
+
     package mutating func note(deleted page: PageName) { deleted.append(page) }
 
     /// Notes that the batch drops a page because the group has other owners.
@@ -95,6 +99,7 @@ package struct GroupKeeper {
         let verdict = isHeadReadable ? check.judge(top, in: group, through: &outline, budget: budget) : .lacksPage
         isChecking = verdict == .undecided
         if verdict == .whole {
+            if top != wholeTop { replaced = replacedPages() }
             wholeTop = top
             check = WholenessCheck(trusting: top)
             return exchange(&state, with: .whole) == .whole ? [] : [.release]
@@ -110,12 +115,19 @@ package struct GroupKeeper {
         return [.keepNothing]
     }
 
+    /// Returns pages of the last whole state that the head lacks, which has just been found whole. The check has
+    /// reached the top of each subtree that the two share.
+    private func replacedPages() -> Set<PageName> {
+        guard let wholeTop else { return [] }
+        return outline.knownPages(from: wholeTop) { $0 == top?.name || check.hasReached($0) }
+    }
+
     private mutating func takeDeletedPagesOfWholeState(in group: some LocalGroup) -> [(PageName, ByteBuffer)] {
         var needed: [(PageName, ByteBuffer)] = []
         for name in exchange(&deleted, with: []) {
             check.forget(name)
             outline.forget(name)
-            guard let wholeTop, let bytes = group.bytes(of: name) else { continue }
+            guard !replaced.contains(name), let wholeTop, let bytes = group.bytes(of: name) else { continue }
             var rest = bytes
             guard let page = try? Page(decoding: &rest) else { continue }
             if page.byteCount == 0 {

@@ -4,23 +4,40 @@ import StateMachines
 struct TreeOutline {
     typealias Child = (start: ByteBuffer, page: PageReference)
 
-    private static let limit: Int = 32
+    private static let limit: Int = 64
 
-    private var known: [PageName: [Child]] = [:]
+    private var known: [PageName: (height: Int, children: [Child])] = [:]
 
     mutating func forget(_ page: PageName) { known[page] = nil }
 
-    mutating func children(of page: PageReference, in group: some LocalGroup) -> [Child]? {
-        if let children = known[page.name] { return children }
-        guard var bytes = group.bytes(of: page.name), let stored = try? Page(decoding: &bytes, skipsRows: true),
-            stored.height == page.height
-        else { return nil }
+    mutating func remember(_ name: PageName, bytes: consuming ByteBuffer) {
+        guard let page = try? Page(decoding: &bytes, skipsRows: true), page.height > 0 else { return }
         // A closure that reads both properties crashes the optimizer of Swift 6.3.
-        let children: [Child] = Array(
-            zip(stored.children.map(\.start.detached), stored.children.compactMap(\.reference)))
+        let children: [Child] = Array(zip(page.children.map(\.start.detached), page.children.compactMap(\.reference)))
         if known.count == Self.limit { known.removeAll(keepingCapacity: true) }
-        known[page.name] = children
-        return children
+        known[name] = (page.height, children)
+    }
+
+    mutating func children(of page: PageReference, in group: some LocalGroup) -> [Child]? {
+        if let children = knownChildren(of: page) { return children }
+        if let bytes = group.bytes(of: page.name) { remember(page.name, bytes: bytes) }
+        return knownChildren(of: page)
+    }
+
+    private func knownChildren(of page: PageReference) -> [Child]? {
+        guard let entry = known[page.name], entry.height == page.height else { return nil }
+        return entry.children
+    }
+
+    /// Returns the pages of a tree that it can name without a read, except for some subtrees.
+    func knownPages(from top: PageReference, without isLeftOut: (PageName) -> Bool) -> Set<PageName> {
+        var names: Set<PageName> = []
+        var rest = [top]
+        while let page = rest.popLast() {
+            guard !isLeftOut(page.name), names.insert(page.name).inserted else { continue }
+            for child in knownChildren(of: page) ?? [] { rest.append(child.page) }
+        }
+        return names
     }
 
     /// Returns the page of a height to which a key belongs, or the top if that is lower.

@@ -19,6 +19,9 @@ struct WholenessCheck {
 
     init(trusting top: PageReference?) { trusted = top }
 
+    /// Returns whether a page is the child of one that was found whole.
+    func hasReached(_ page: PageName) -> Bool { parents[page] != nil }
+
     /// Withdraws the verdicts that rest on a page.
     mutating func forget(_ page: PageName) {
         whole.remove(page)

@@ -6,7 +6,7 @@ package struct GroupChanges {
     package enum Change {
         /// The new state of a head, or `nil` if it is dropped.
         case head(Object?)
-        case pageArrives
+        case pageArrives(Object)
         case pageIsDeleted
         case pageIsHandedOver
     }
@@ -21,8 +21,8 @@ package struct GroupChanges {
         if !ClosedKeys.isPage(key) {
             // A promise alone says nothing about the rows.
             if object?.siblings.isEmpty != true { all.append((key, .head(object))) }
-        } else if object?.isDeleted(at: 0) == false {
-            all.append((key, .pageArrives))
+        } else if let object, !object.isDeleted(at: 0) {
+            all.append((key, .pageArrives(object)))
         } else if let stored = reader.entries(of: token).first(where: { !$0.isDeleted }) {
             all.append((key, isHandedOver ? .pageIsHandedOver : .pageIsDeleted))
             if !isHandedOver { deletedBytes += stored.byteCount }
