@@ -25,6 +25,15 @@ import Testing
         }
     }
 
+    @Test(arguments: [100, 257, 10_000])
+    func `the arguments of a pipeline keep little of its input alive`(size: Int) throws {
+        let keys = (100..<300).map { "\($0)" }
+        let text = keys.map { "*2\r\n$3\r\nGET\r\n$3\r\n\($0)\r\n" }.joined()
+        let commands = try Self.parse(Array(text.utf8), inPiecesOf: size)
+        #expect(commands.map { String(buffer: $0[1]) } == keys)
+        #expect(commands.allSatisfy { $0[1].storageCapacity <= 256 })
+    }
+
     @Test func `a command that is skipped leaves the next one whole, however the input is divided`() throws {
         let rest = Array("cdef\r\n$3\r\n*1\r\r\n$0\r\n\r\n*1\r\n$4\r\nPING\r\n".utf8)
         for size in 1...rest.count {

@@ -20,12 +20,16 @@ struct CommandParser {
     private static let emptyCommandLimit = 4096
     /// The first byte that a client of TLS sends.
     private static let handshakeRecord: UInt8 = 22
+    /// The size of the copy that short commands share, in bytes. Any of their arguments keeps all of it alive.
+    private static let sharedBytes: Int = 256
     private static let noInput = ByteBuffer()
 
     private let argumentLimit: Int
     private let byteLimit: Int
     /// The input from the beginning of the current command on. All offsets count from its reader index.
     private var input = noInput
+    /// A copy of the first bytes of that input, which was made for an earlier command.
+    private var copied: ByteBuffer = noInput
     /// The offset up to which the current command has been parsed.
     private var position = 0
     /// The number of arguments that the current array has announced; 0 before its header.
@@ -140,9 +144,12 @@ struct CommandParser {
             position = end + 2
         }
         // A copy, so that a small argument does not keep all the input alive while its command waits.
-        var command = ByteBufferAllocator().buffer(capacity: position)
-        command.writeBytes(UnsafeRawBufferPointer(rebasing: text.bytes[..<position]))
-        return ranges.map { command.getSlice(at: $0.lowerBound, length: $0.count) ?? Self.noInput }
+        if copied.readableBytes < position {
+            let bytes = UnsafeRawBufferPointer(rebasing: text.bytes.prefix(max(position, Self.sharedBytes)))
+            copied = ByteBufferAllocator().buffer(capacity: bytes.count)
+            copied.writeBytes(bytes)
+        }
+        return ranges.map { copied.getSlice(at: copied.readerIndex + $0.lowerBound, length: $0.count) ?? Self.noInput }
     }
 
     private mutating func nextInline() throws(Failure) -> [ByteBuffer]? {
@@ -161,6 +168,11 @@ struct CommandParser {
     }
 
     private mutating func finishCommand() {
+        if position < copied.readableBytes {
+            copied.moveReaderIndex(forwardBy: position)
+        } else {
+            copied = Self.noInput
+        }
         input.moveReaderIndex(forwardBy: position)
         if input.readableBytes == 0 {
             input = Self.noInput
