@@ -82,7 +82,14 @@ package struct AdmissionQueue: Sendable {
         for ticket in room.takeAll(of: id) { effects.append(.refuse(ticket)) }
     }
 
+    /// Returns how many small requests a connection may read before it enters them: those that complete its last turn.
+    package func seriesLimit(of id: SlotID) -> Int {
+        isShortOfMemory ? 1 : WaitingRoom.runCost - room.cost(of: id) % WaitingRoom.runCost
+    }
+
     /// Decides about a new demand. A read or a write that begins has to ``leave(_:valueBytes:at:)``.
+    ///
+    /// Of several requests, a refusal is for the first, and a ticket for the first few. The others have to enter again.
     package mutating func enter(_ demand: Demand, from id: SlotID, at now: Instant) -> Decision {
         guard let connection = connections[id] else { return .refuse }
         let byteCount: Int =
@@ -113,6 +120,7 @@ package struct AdmissionQueue: Sendable {
             ticket.isInReserve = true
         }
         if connection.debt != 0 { connections.change(id) { $0.debt = 0 } }
+        if !hasPaused { extend(&ticket, to: min(demand.count, window.limit - window.inService)) }
         begin(ticket, at: now)
         return .begin(ticket)
     }
@@ -139,7 +147,7 @@ package struct AdmissionQueue: Sendable {
             endBody(of: id, at: now)
         }
         for ticket in room.takeExpired(at: now) {
-            noteRefusal(of: ticket.connection, at: now)
+            for _ in 0..<ticket.count { noteRefusal(of: ticket.connection, at: now) }
             effects.append(.refuse(ticket))
         }
         while let first = room.first, fits(first) {
@@ -149,6 +157,19 @@ package struct AdmissionQueue: Sendable {
                 begin(ticket, at: now)
                 effects.append(.begin(ticket))
             }
+        }
+    }
+
+    private var isShortOfMemory: Bool { room.byteCount > byteLimit / 2 }
+
+    /// Adds further requests to the ticket of a connection that has not paused. They would get the same decision.
+    private mutating func extend(_ ticket: inout Ticket, to count: Int) {
+        guard count > 1, ticket.isSmall else { return }
+        ticket.count = count
+        let now = ticket.arrival
+        for _ in 1..<count {
+            price.note(0, cost: 1, at: now)
+            connections.change(ticket.connection) { [price] in $0.pauses.begin(at: now, price: price.nanoseconds) }
         }
     }
 
@@ -171,6 +192,7 @@ package struct AdmissionQueue: Sendable {
     private mutating func queue(
         _ ticket: Ticket, for demand: Demand, of connection: Connection, hasPaused: Bool
     ) -> Decision {
+        var ticket = ticket
         let (id, now) = (ticket.connection, ticket.arrival)
         // A pipeline that is under way is slowed instead.
         if connection.pauses.outstanding == 0, connection.debt >= 0,
@@ -182,11 +204,12 @@ package struct AdmissionQueue: Sendable {
         // A client that pauses does not wait a whole round if others have filled the reserve.
         let lead: Int = connections[id]?.pauses.lead ?? 0
         let debt: Int = hasPaused && ticket.isSmall ? -lead : connection.debt
+        if !hasPaused, demand.count > 1 { extend(&ticket, to: min(demand.count, seriesLimit(of: id))) }
         room.add(
             ticket, of: demand.principal, debt: debt, until: now.advanced(byNanoseconds: demand.patience))
         connections.change(id) { $0.debt = 0 }
         let share: Int = max(WaitingRoom.runCost, 2 * window.limit / room.lineCount)
-        return .wait(ticket, hasShare: room.cost(of: id) >= share || room.byteCount > byteLimit / 2)
+        return .wait(ticket, hasShare: room.cost(of: id) >= share || isShortOfMemory)
     }
 
     /// Ends a demand. The time until its client may try again does not count as a pause.
@@ -196,8 +219,8 @@ package struct AdmissionQueue: Sendable {
     }
 
     private mutating func begin(_ ticket: Ticket, at now: Instant) {
-        window.add(ticket.cost)
-        bytesInService += ticket.byteCount
+        window.add(ticket.totalCost)
+        bytesInService += ticket.count * ticket.byteCount
         if ticket.isInReserve { costInReserve += ticket.cost }
         guard ticket.kind == .body else { return }
         endBody(of: ticket.connection, at: now)

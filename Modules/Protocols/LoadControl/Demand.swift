@@ -21,6 +21,8 @@ package struct Demand: Hashable, Sendable {
     package let patience: Int64
     /// The number of items of a batch or a transaction, each of which is the work of a request.
     package var itemCount: UInt8 = 1
+    /// The number of such requests that have arrived together. The ticket tells how many of them it is for.
+    package var count: Int = 1
 
     package init(_ kind: Kind, byteCount: Int, principal: UInt64, patience: Int64) {
         self.kind = kind
@@ -39,13 +41,16 @@ package struct Ticket: Hashable, Sendable {
     /// Unique in its queue.
     package let number: UInt64
     package let arrival: Instant
+    /// The number of its requests, each of which leaves by itself. Only small ones share a ticket.
+    package internal(set) var count: Int = 1
     let kind: Demand.Kind
     let byteCount: Int
     /// Whether it is in the reserve for clients that pause.
     var isInReserve: Bool = false
     var itemCount: UInt8 = 1
 
-    /// The work, in units of a small request.
+    /// The work of each request, in units of a small request.
     var cost: Int { Int(itemCount) + byteCount / Self.bytesOfUnit }
+    var totalCost: Int { count * cost }
     var isSmall: Bool { cost == 1 }
 }

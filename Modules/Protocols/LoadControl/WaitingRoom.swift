@@ -39,7 +39,9 @@ struct WaitingRoom {
     var first: Ticket? { principals.first.flatMap(first(of:)) }
 
     /// Returns the memory that a demand takes while it waits, in bytes.
-    private static func size(of ticket: Ticket) -> Int { overhead + (ticket.kind == .write ? ticket.byteCount : 0) }
+    private static func size(of ticket: Ticket) -> Int {
+        ticket.count * (overhead + (ticket.kind == .write ? ticket.byteCount : 0))
+    }
 
     /// Returns whether a demand fits within a limit on all, or within its principal's share of that.
     func hasMemory(for ticket: Ticket, of principal: UInt64, within limit: Int) -> Bool {
@@ -63,8 +65,8 @@ struct WaitingRoom {
             connections[principal, default: ConnectionOrder()].add(index, cost: debt + ticket.cost)
         }
         lines[index, default: Line(principal: principal)].entries.append(Entry(ticket: ticket, latest: latest))
-        lines[index]?.cost += ticket.cost
-        (count, byteCount) = (count + 1, byteCount + Self.size(of: ticket))
+        lines[index]?.cost += ticket.totalCost
+        (count, byteCount) = (count + ticket.count, byteCount + Self.size(of: ticket))
         byteCounts[principal, default: 0] += Self.size(of: ticket)
         if alarms.deadline(of: index).map({ latest < $0 }) ?? true { alarms.set(latest, for: index) }
     }
@@ -75,12 +77,12 @@ struct WaitingRoom {
             var line = lines.removeValue(forKey: index)
         else { return ([], 0) }
         var (run, cost): ([Ticket], Int) = ([], 0)
-        while let next = line.entries.first?.ticket, run.isEmpty || cost + next.cost <= Self.runCost {
+        while let next = line.entries.first?.ticket, run.isEmpty || cost + next.totalCost <= Self.runCost {
             line.entries.removeFirst()
             run.append(next)
-            cost += next.cost
+            cost += next.totalCost
         }
-        // The place of the line was for its first demand.
+        // The place of the line was for its first request.
         let debt: Int = cost - (run.first?.cost ?? 0)
         principals.chargeFirst(cost)
         connections[principal]?.advance(by: cost)
@@ -117,9 +119,9 @@ struct WaitingRoom {
     private mutating func putBack(_ line: Line, at index: UInt32, without taken: [Ticket]) {
         var line: Line = line
         for ticket in taken {
-            line.cost -= ticket.cost
+            line.cost -= ticket.totalCost
             byteCounts[line.principal]? -= Self.size(of: ticket)
-            (count, byteCount) = (count - 1, byteCount - Self.size(of: ticket))
+            (count, byteCount) = (count - ticket.count, byteCount - Self.size(of: ticket))
         }
         guard line.entries.isEmpty else { return lines[index] = line }
         alarms.remove(index)

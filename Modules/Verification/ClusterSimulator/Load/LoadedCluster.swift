@@ -145,22 +145,34 @@ final class LoadedCluster {
         while !connection.isEnded, connection.outstanding < connection.habit.depth, !connection.hasShare,
             connection.resumesAt <= world.now
         {
-            (lastCall, connection.outstanding) = (lastCall + 1, connection.outstanding + 1)
-            let isLarge: Bool = connection.habit.valueBytes >= Demand.largeBodyBytes
-            calls[lastCall] = Call(connection: index, began: world.now, isBodyUnread: isLarge)
-            enter(lastCall)
+            addCalls(1, on: index)
+            enter(lastCall, followers: connection.habit.depth - connection.outstanding)
         }
     }
 
-    private func enter(_ number: Int) {
+    private func addCalls(_ count: Int, on index: Int) {
+        let isLarge = connections[index].habit.valueBytes >= Demand.largeBodyBytes
+        connections[index].outstanding += count
+        for _ in 0..<count {
+            lastCall += 1
+            calls[lastCall] = Call(connection: index, began: world.now, isBodyUnread: isLarge)
+        }
+    }
+
+    /// Enters a call. Those of its `followers` that share its ticket become the calls with the next numbers.
+    private func enter(_ number: Int, followers: Int = 0) {
         guard let call = calls[number] else { return }
         let connection: Connection = connections[call.connection]
-        let demand = Demand(
+        var demand = Demand(
             call.isBodyUnread ? .body : .write, byteCount: connection.habit.valueBytes,
             principal: connection.habit.principal, patience: Self.timeout / 2)
+        demand.count += followers
         switch queues[connection.host].enter(demand, from: connection.id, at: world.instant) {
-        case .begin(let ticket): begin(number, with: ticket)
+        case .begin(let ticket):
+            addCalls(ticket.count - 1, on: call.connection)
+            carryOut(.begin(ticket), from: number)
         case .wait(let ticket, let hasShare):
+            addCalls(ticket.count - 1, on: call.connection)
             (waiting[connection.host][ticket.number], connection.hasShare) = (number, hasShare)
         case .refuse:
             finish(number, with: .failed(.busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)))
@@ -173,6 +185,12 @@ final class LoadedCluster {
                 continue
             }
             connections[call.connection].hasShare = false
+            carryOut(effect, from: number)
+        }
+    }
+
+    private func carryOut(_ effect: AdmissionQueue.Effect, from first: Int) {
+        for number in first..<first + effect.ticket.count {
             switch effect {
             case .begin(let ticket): begin(number, with: ticket)
             case .refuse:
