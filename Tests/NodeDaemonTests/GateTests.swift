@@ -56,6 +56,22 @@ private final class RecordingPolicy: Sendable {
         }
     }
 
+    @Test func `each request of a pipeline is checked with its own key, and gets its own reply`() async throws {
+        let denied = [150, 151, 170, 199]
+        let keys = denied.map { ClientOperation.Keys.key(ByteBuffer(string: "k\($0)")) }
+        try await ServedNode.run {
+            $0.policy = { operation, _ in keys.contains { $0 == operation.keys } ? .denied("no") : nil }
+        } _: { node in
+            let sets = (0..<200).map { "SET k\($0) \(100 + $0)" }
+            let gets = (0..<200).map { "GET k\($0)" }
+            let written = (0..<200).map { denied.contains($0) ? "-NOPERM no\r\n" : "+OK\r\n" }
+            let read = (0..<200).map { denied.contains($0) ? "-NOPERM no\r\n" : "$3\r\n\(100 + $0)\r\n" }
+            let expected = (written + read).joined() + "+OK\r\n"
+            let answer = try await node.redis((sets + gets).joined(separator: "\r\n"))
+            #expect(answer == expected)
+        }
+    }
+
     @Test func `each interface reports a refusal, and the operation has no effect`() async throws {
         try await ServedNode.run(configure: policy.install) { node in
             try await node.embedded.put("old", for: "k")

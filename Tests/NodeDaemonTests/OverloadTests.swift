@@ -178,6 +178,27 @@ extension ServedNode {
         }
     }
 
+    @Test(arguments: [true, false])
+    func `each request of a series counts while it waits, and gets one response`(findsRoom: Bool) async throws {
+        try await run(timeout: .seconds(60)) { node, blockade in
+            let gate = node.embedded.server.gate
+            let line = try #require(gate.openLine(on: MultiThreadedEventLoopGroup.singleton.next()))
+            defer { line.close() }
+            var series = RequestSeries(capacity: 40)
+            for _ in 0..<40 { _ = series.append(.get(GetRequest(key: ByteBuffer(string: "k")))) }
+            let (responses, report) = AsyncStream.makeStream(of: (index: Int, response: KeyResponse).self)
+            gate.serve(series, through: line, in: RequestContext(via: .redis)) { report.yield(($0, $1)) }
+            #expect(try await blockade.awaitWaiting(40) == 40)
+            #expect(line.seriesLimit == 24)
+            if !findsRoom { line.close() }
+            blockade.release()
+            let all = await responses.prefix(40).reduce(into: []) { $0.append($1) }
+            let expected: KeyResponse = findsRoom ? .absent : .failed(.busy(retryAfterMilliseconds: 1000))
+            #expect(all.map(\.index).sorted() == Array(0..<40))
+            #expect(all.allSatisfy { $0.response == expected })
+        }
+    }
+
     @Test func `a client that expects 100 Continue gets it when its body has room`() async throws {
         try await run(timeout: .seconds(60)) { node, blockade in
             async let answer = node.http(

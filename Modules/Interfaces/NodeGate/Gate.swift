@@ -115,6 +115,37 @@ package final class Gate: Sendable {
         }
     }
 
+    /// Admits and serves each request of a series, outside of any trace. `completion` gets its index and its response.
+    package func serve(
+        _ series: RequestSeries, through line: WaitingLine, in context: RequestContext,
+        completion: @escaping @Sendable (Int, KeyResponse) -> Void
+    ) {
+        func enqueue(_ indices: Range<Int>) {
+            line.enter(indices, of: series, in: context) { [keys] passage, request, index in
+                switch passage {
+                case .refused(let failure):
+                    completion(index, .failed(failure))
+                case .open(let pass):
+                    keys.perform(request, via: context.interface) { response in
+                        pass.finish(with: response)
+                        completion(index, response)
+                    }
+                }
+            }
+        }
+        var first = 0
+        for index in series.requests.indices {
+            do {
+                try check(series.requests[index], in: context)
+            } catch {
+                enqueue(first..<index)
+                first = index + 1
+                completion(index, .failed(error.failure))
+            }
+        }
+        enqueue(first..<series.requests.count)
+    }
+
     /// Passes an admitted request to the node: at once if that has room, and otherwise after a wait in its line.
     fileprivate func enqueue(
         _ request: KeyRequest, in context: RequestContext, completion: @escaping @Sendable (KeyResponse) -> Void

@@ -108,6 +108,7 @@ package final class Traffic: Sendable {
                 state.waiters[ticket.number] = Waiter(line: line, verdict: verdict())
                 line.isFull = hasShare
             }
+            line.seriesLimit = state.queue.seriesLimit(of: line.id)
             keepTicking(&state)
             return decision
         }
@@ -163,7 +164,8 @@ package final class Traffic: Sendable {
             guard let waiter = state.waiters.removeValue(forKey: effect.ticket.number) else { return nil }
             let waited: Int64 = effect.ticket.arrival.nanoseconds(to: now)
             waiter.line.isFull = false
-            state.waitedNanoseconds &+= waited
+            waiter.line.seriesLimit = state.queue.seriesLimit(of: waiter.line.id)
+            state.waitedNanoseconds &+= waited * Int64(effect.ticket.count)
             return Delivery(waiter: waiter, effect: effect, waited: waited)
         }
     }

@@ -43,6 +43,7 @@ package final class WaitingLine: Sendable {
     let eventLoop: (any EventLoop)?
     private let traffic: Traffic
     private let fullness: Atomic<Bool> = Atomic(false)
+    private let seriesRoom: Atomic<Int> = Atomic(1)
 
     init(into traffic: Traffic, on eventLoop: (any EventLoop)?) {
         self.traffic = traffic
@@ -54,6 +55,12 @@ package final class WaitingLine: Sendable {
     package internal(set) var isFull: Bool {
         get { fullness.load(ordering: .relaxed) }
         set { fullness.store(newValue, ordering: .relaxed) }
+    }
+
+    /// The most requests that the connection may collect for a ``RequestSeries``.
+    package internal(set) var seriesLimit: Int {
+        get { seriesRoom.load(ordering: .relaxed) }
+        set { seriesRoom.store(newValue, ordering: .relaxed) }
     }
 
     /// Refuses the requests that wait, and all later ones.
@@ -83,6 +90,47 @@ package final class WaitingLine: Sendable {
         case .begin(let ticket): .open(Pass(ticket: ticket, traffic: traffic))
         case .wait: nil
         case .refuse: refuse(AnsweredRequest.Operation(of: request), in: context)
+        }
+    }
+
+    /// Tells for some requests of a series, with their indices, whether they may begin: at once or after their wait.
+    func enter(
+        _ indices: Range<Int>, of series: RequestSeries, in context: RequestContext,
+        then goOn: @escaping @Sendable (Passage<Pass>, KeyRequest, Int) -> Void
+    ) {
+        let timeout: Int64 = timeout(asked: nil)
+        @Sendable func tell(from first: Int, count: Int, ticket: Ticket?, waited: Int64) {
+            for index in first..<first + count {
+                let request = series.requests[index]
+                if let ticket {
+                    goOn(.open(Pass(ticket: ticket, traffic: traffic)), request.with(timeout: timeout - waited), index)
+                } else {
+                    goOn(refuse(AnsweredRequest.Operation(of: request), in: context, after: waited), request, index)
+                }
+            }
+        }
+        var demand = Demand(
+            series.areReads ? .read : .write, byteCount: series.byteCount, principal: context.party,
+            patience: timeout / 2)
+        demand.count = indices.count
+        while demand.count > 0 {
+            let first = indices.upperBound - demand.count
+            let decision = traffic.enter(demand, in: self) {
+                { effect, waited in
+                    let ticket: Ticket? = if case .begin(let ticket) = effect { ticket } else { nil }
+                    tell(from: first, count: effect.ticket.count, ticket: ticket, waited: waited)
+                }
+            }
+            switch decision {
+            case .begin(let ticket):
+                tell(from: first, count: ticket.count, ticket: ticket, waited: 0)
+                demand.count -= ticket.count
+            case .wait(let ticket, _):
+                demand.count -= ticket.count
+            case .refuse:
+                tell(from: first, count: 1, ticket: nil, waited: 0)
+                demand.count -= 1
+            }
         }
     }
 
@@ -155,14 +203,14 @@ extension RequestContext {
 }
 
 extension KeyRequest {
-    fileprivate var isRead: Bool {
+    var isRead: Bool {
         switch self {
         case .get: true
         case .put, .atomic: false
         }
     }
 
-    fileprivate var byteCount: Int {
+    var byteCount: Int {
         switch self {
         case .get:
             0

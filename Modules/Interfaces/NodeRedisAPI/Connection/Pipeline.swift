@@ -151,6 +151,12 @@ struct Pipeline {
         return nil
     }
 
+    /// Returns whether a step that has just begun may join a ``StepSeries``. A lone request is cheaper without one.
+    func mayJoinSeries(_ step: Step) -> Bool {
+        operations.count > 1 && expectedValueBytes <= RequestSeries.valueByteLimit && step.command.span == nil
+            && step.command.operations[step.index].isPlainRequest
+    }
+
     /// Returns the number of operations of a kind that wait in a row, as far as that matters for a bulk load.
     private static func count(of kind: OperationOrder.Kind, waitingIn commands: Slice<Deque<PendingCommand>>) -> Int {
         let waiting = commands.lazy.flatMap(\.operationsToBegin).prefix(4 * OperationOrder.bulkLength)

@@ -42,6 +42,31 @@ extension RedisConnection {
         }
     }
 
+    /// Adds a step to the ``series`` in place of starting it. Returns `false` if the work does not belong there.
+    func collect(_ work: Pipeline.Work, on eventLoop: any EventLoop) -> Bool {
+        guard case .serve(let step) = work, pipeline.mayJoinSeries(step), let line else { return false }
+        let current = series ?? StepSeries(of: self, by: step.caller, limit: line.seriesLimit)
+        series = current
+        guard current.append(step) else { return false }
+        if current.isFull { passSeriesToGate(on: eventLoop) }
+        return true
+    }
+
+    func passSeriesToGate(on eventLoop: any EventLoop) {
+        guard let series = series.take(), let line else { return }
+        let sent = api.wallClock()
+        @Sendable func answer(_ index: Int, with response: KeyResponse) {
+            guard eventLoop.inEventLoop else { return eventLoop.execute { answer(index, with: response) } }
+            guard let step = series.takeStep(at: index) else {
+                preconditionFailure("request \(index) has two responses")
+            }
+            let call = Call(connection: series.connection, step: step, isProbe: false, sent: sent)
+            series.connection.receive(response, to: call)
+        }
+        let client = RequestContext(via: .redis, by: series.caller)
+        api.gate.serve(series.requests, through: line, in: client, completion: answer)
+    }
+
     private func ask(_ query: Command.Query, on eventLoop: any EventLoop) {
         let client = RequestContext(via: .redis, by: pipeline.callerOfQuery, in: line)
         switch query {

@@ -43,6 +43,8 @@ final class RedisConnection: ChannelDuplexHandler {
     private(set) var parser: CommandParser
     var session: Session
     var pipeline: Pipeline
+    /// The steps that have begun and not passed the gate yet; `nil` outside of ``advance()``.
+    var series: StepSeries?
     var usage = Usage()
     /// `nil` unless this is the atomic port.
     let databaseLine: DatabaseLine?
@@ -100,6 +102,7 @@ final class RedisConnection: ChannelDuplexHandler {
         guard let context, phase != .closing else { return }
         if let subscriber = session.subscriber { deliverMessages(to: subscriber, on: context.eventLoop) }
         var accepted = 0
+        var mayCollect = true
         while self.context != nil, phase != .closing, !pipeline.isCutShort {
             if output.buffer.readableBytes < Pipeline.byteTarget,
                 let reply = pipeline.writeNextReply(into: &output.buffer)
@@ -115,6 +118,10 @@ final class RedisConnection: ChannelDuplexHandler {
                 break
             } else if let work = pipeline.nextWork(unsentBytes: output.unsentBytes) {
                 burst += 1
+                if mayCollect, collect(work, on: context.eventLoop) { continue }
+                // After requests of different kinds, further series would probably be too short to save anything.
+                if series != nil { mayCollect = false }
+                passSeriesToGate(on: context.eventLoop)
                 startWork(work, on: context.eventLoop)
             } else if accepted == Pipeline.windowLimits.upperBound || output.buffer.readableBytes >= Pipeline.byteTarget
             {
@@ -126,6 +133,7 @@ final class RedisConnection: ChannelDuplexHandler {
                 accepted += 1
             }
         }
+        passSeriesToGate(on: context.eventLoop)
         // After the loop, so that all commands that have arrived share a request.
         if self.context != nil { databaseLine?.advance(self, on: context.eventLoop) }
         if accepted > 0 {
@@ -224,6 +232,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Asks for room for the command that is arriving, once. A stranger's is too large anyway.
     private func announceLargeCommand() {
         guard largeCommand == .none, session.login.caller?.principal != .stranger, let line, let context else { return }
+        passSeriesToGate(on: context.eventLoop)
         largeCommand = .waiting
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
             [bound = NIOLoopBound(self, eventLoop: context.eventLoop)] in bound.value.goOnWithLargeCommand($0)

@@ -72,6 +72,11 @@ struct KeyOperation {
         if case .read = stage { true } else { false }
     }
 
+    /// Whether the operation is a single get or put.
+    var isPlainRequest: Bool {
+        if case .write = stage { true } else { isRead }
+    }
+
     /// The commands that run on the result of the request, if these are of a transaction.
     var transaction: ReadOnlyTransaction? {
         if case .read(.commands(let transaction)) = stage { transaction } else { nil }
