@@ -99,6 +99,15 @@ import Testing
         #expect(try result == "written notApplied written" && shop.get(["a"]) == [nil])
     }
 
+    @Test func `a write does not fail because another of its series needs a shard that is down`() throws {
+        let result = try node.perform(add(as: 0), add(as: 1), .write([put("p=a c=blue")]), at: .prepare) { step in
+            guard case .entries(let changes) = try Prepare(packed: step.body).work else { return nil }
+            let isBlue = changes.contains { $0.key.readableBytesView.firstRange(of: Array("blue".utf8)) != nil }
+            return isBlue ? .refused(.unavailable) : nil
+        }
+        #expect(try result == "written written notApplied" && entries() == [item("p=a c=red n=2")])
+    }
+
     @Test func `a write whose time ends in the line is not applied`() throws {
         let result = try node.perform(add(as: 0), add(as: 1), at: .decide) { _ in
             node.pass(seconds: 8)

@@ -99,8 +99,8 @@ final class WriteLines {
     /// Passes a setback to the writes that it concerns, and returns those that can wait again.
     private static func end(_ writes: [Write], after setback: Setback) -> [Write] {
         switch setback {
-        case .failed(.notApplied(let failure)) where !failure.isTransient:
-            // The reason may lie in another write: a full disk refuses a put, and not the delete before it.
+        case .failed(.notApplied(let failure)) where failure.kind != .busy:
+            // The reason may lie in another write: only that one may need room on a disk, or a shard that is down.
             for write in writes {
                 if write.errand.isLate { write.completion(.failure(setback)) } else { write.runAlone() }
             }
