@@ -34,6 +34,12 @@ import Testing
         #expect(commands.allSatisfy { $0[1].storageCapacity <= 256 })
     }
 
+    @Test func `an inline command between two arrays does not shift the arguments of the second`() throws {
+        let text = "*1\r\n$1\r\na\r\nPING\r\n*0\r\n*1\r\n$1\r\nb\r\n"
+        let commands = try Self.parse(Array(text.utf8), inPiecesOf: 100)
+        #expect(commands.map { String(buffer: $0[0]) } == ["a", "PING", "b"])
+    }
+
     @Test func `a command that is skipped leaves the next one whole, however the input is divided`() throws {
         let rest = Array("cdef\r\n$3\r\n*1\r\r\n$0\r\n\r\n*1\r\n$4\r\nPING\r\n".utf8)
         for size in 1...rest.count {

@@ -56,6 +56,19 @@ struct LogCostTests {
         #expect(try valueCount(of: keys[3], in: log) == nil)
     }
 
+    @Test func `the drop in a sparse segment is copied while an older segment has its value`() throws {
+        var log = try KeyedLog { $0.segmentByteCount = 512 << 10 }
+        let keys = numberedKeys(0..<180)
+        try log.set(keys, valueCount: 3000)
+        try log.set([keys[0]], valueCount: nil)
+        for _ in 0..<55 { try log.set([Key("head".utf8)], valueCount: 20_000) }
+        try log.compact()
+        #expect(try log.segments.filter { $0 <= 2 } == [1])
+        #expect(log.engine.takeDamage().isEmpty)
+        log = try log.restarted()
+        #expect(try valueCount(of: keys[0], in: log) == nil)
+    }
+
     @Test func `a discard reads only the start of its page, and spares another with the same token`() throws {
         let log = try KeyedLog()
         let key = ClosedKeys.start(of: .page, at: 1)

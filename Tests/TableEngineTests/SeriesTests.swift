@@ -108,6 +108,20 @@ import Testing
         #expect(try result == "written written notApplied" && entries() == [item("p=a c=red n=2")])
     }
 
+    @Test func `the receipts of a series of deletes spare the last of the reserve`() throws {
+        let table = try shop.table()
+        var series = Series(schema: table.schema, row: address("absent").row(in: [table]))
+        series.names = [RequestName(digest: bytes("call"), .invocation(isRetry: false))]
+        series.changes = [delete("absent").packed]
+        let opening = Prepare.Opening(name: nil, isSole: true, finished: [])
+        let step = Prepare(attempt: Attempt(home: 0, id: 1), mayWait: false, opening: opening, work: .series(series))
+        let isWork: Bool = try shop.run { context in
+            _ = try step.run(in: context)
+            return context.freesLessThanReceipt
+        }
+        #expect(isWork)
+    }
+
     @Test func `a write whose time ends in the line is not applied`() throws {
         let result = try node.perform(add(as: 0), add(as: 1), at: .decide) { _ in
             node.pass(seconds: 8)

@@ -32,6 +32,20 @@ import Testing
         #expect(shop.tables.overruledSettings == [2])
     }
 
+    @Test func `a draft gets the number of the tables`() throws {
+        let table = Table(TableSchema(name: "u", key: Shop.key))
+        let step = ChangeDraft(name: DraftName(table: "u", id: 1), change: .begin(table), leastVersion: 0)
+        let excerpt = try Shop(shards: 8).run(in: .catalogue, step.run)
+        #expect(excerpt.tables.map(\.shardCount) == [8])
+    }
+
+    @Test func `a first draft fixes the number, also the one that the state does not name`() throws {
+        let shop = Shop(secondSetting: 2)
+        shop.tables.groups = [:]
+        try shop.draft(.begin(Table(TableSchema(name: "t", key: Shop.key))))
+        #expect(try create("u", in: shop) == 64)
+    }
+
     @Test func `a token finds its receipt at a node with another setting`() {
         let shop = Shop(shards: 256, secondSetting: 1)
         let results = [0, 1].map { shop.write([put("p=a")], name: .token(content: 1), at: $0) }

@@ -1,8 +1,8 @@
-import RowGroups
 import StateMachines
 import TableItems
 import Testing
 
+@testable import RowGroups
 @testable import TableEngine
 
 /// Each test begins after a transaction that has left a spare record in shard 0.
@@ -31,6 +31,27 @@ import Testing
         #expect(try shop.census()[.record] == (seconds < 5 ? 2 : 3))
         for _ in 0..<4 { shop.tables.wait(.seconds(5)) }
         #expect(try shop.census()[.record] == nil)
+    }
+
+    @Test func `beside an earlier release, no spare record is used, and a commit has no further fields`() throws {
+        node.plane.shareCommits(false)
+        #expect(try node.perform(write(1, token: 1)) == "written" && node.sent(.prepare).count == 3)
+        let sent = try #require(node.sent(.decide).first).body
+        let step = try Decide(packed: sent)
+        var expected = ByteBuffer()
+        expected.pack(step.attempt, step.name, step.shards, step.results)
+        #expect(sent == expected)
+    }
+
+    @Test(arguments: [false, true]) func `a full disk gets no spare record`(isFull: Bool) throws {
+        let step = Decide(attempt: Attempt(home: 0, id: 1), name: nil, shards: [], results: [], spare: 2)
+        let hasSpare: Bool = try shop.run { context in
+            context.rows.isStoreFull = isFull
+            try Record(time: 0, shards: nil).store(as: 1, in: context)
+            _ = try step.run(in: context)
+            return try Record.find(2, in: context) != nil
+        }
+        #expect(hasSpare != isFull)
     }
 
     @Test func `a transaction whose spare record is gone begins anew`() throws {
