@@ -488,8 +488,6 @@
     case seriesLeavesOneReceipt
     /// A series changes the entries of indexes only as its last write does.
     case seriesSkipsEntries
-    /// Several attempts use the same spare record.
-    case spareRecordIsReused
     /// A restore refuses an item that does not fit an index which was added after it.
     case draftRefusesUnindexedItem
     /// A delayed load of a draft is applied after the draft has become a table.

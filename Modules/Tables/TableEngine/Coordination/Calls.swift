@@ -60,7 +60,6 @@ final class Calls {
     var latestVersion: Int = 0
     var countsAttempts: Bool = true
     var sharesCommits: Bool = false
-    var spares: SpareRecords = SpareRecords()
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.

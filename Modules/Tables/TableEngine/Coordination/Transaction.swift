@@ -10,8 +10,6 @@ final class Transaction {
     private var plan: WritePlan
     private let errand: Errand
     private let completion: Completion<Outcome>
-    /// Whether its home would only create the record. A retry asks there anyway, because it may have a receipt.
-    private let usesSpares: Bool
     private var attempt: Attempt
     /// The shards besides its home to which the attempt has sent work.
     private var others: [Int] = []
@@ -21,7 +19,7 @@ final class Transaction {
 
     static func run(_ plan: WritePlan, for errand: Errand, then next: @escaping Completion<Outcome>) {
         guard !plan.parts.isEmpty else { return next(.success(([], false))) }
-        Transaction(plan, errand, next).begin()
+        Transaction(plan, errand, next).open()
     }
 
     /// Runs work of the upkeep or a series, and passes its report.
@@ -38,18 +36,11 @@ final class Transaction {
 
     private init(_ plan: WritePlan, _ errand: Errand, _ completion: @escaping Completion<Outcome>) {
         (self.plan, self.errand, self.completion) = (plan, errand, completion)
-        usesSpares = errand.calls.sharesCommits && plan.parts[0].places.isEmpty && plan.name?.isRetry == false
         attempt = Attempt(home: plan.home, id: errand.calls.generator.next())
     }
 
     private var calls: Calls { errand.calls }
     private var excess: Setback? { itemBytes > TableLimits.transactionBytes ? .failed(.transactionIsTooLarge) : nil }
-
-    private func begin() {
-        guard usesSpares, let spare = calls.spares.take(in: plan.home, at: calls.now) else { return open() }
-        attempt = spare
-        holdItems(of: plan.parts.dropFirst(), after: [])
-    }
 
     private func open() {
         itemBytes = 0
@@ -126,19 +117,11 @@ final class Transaction {
     private func commit(_ results: [ActionResult], before late: [WritePlan.Part]) {
         let series = plan.parts[0].work.series?.names ?? []
         let isNamed = plan.name != nil || !series.isEmpty
-        var step: Decide = Decide(
+        let step: Decide = Decide(
             attempt: attempt, name: plan.name, shards: others, results: isNamed ? results : [], series: series)
-        let spare = usesSpares ? Attempt(home: plan.home, id: calls.generator.next()) : nil
-        // The other half of the time before the upkeep aborts it is for its attempt.
-        let endOfSpare = calls.now.advanced(by: .milliseconds(calls.limits.orphanAge / 2))
-        if let spare {
-            step.spare = spare.id
-            step.finished = calls.takeFinished(in: plan.home)
-        }
         calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
-                if let spare { calls.spares.add(spare, until: endOfSpare) }
                 errand.finish(attempt, in: others, isDeferred: true)
                 for part in late { Self.run(WritePlan(part.work, in: part.shard), for: errand) { _ in } }
                 end(with: results, isRepetition: false)
@@ -160,7 +143,7 @@ final class Transaction {
         // A first try that may still be applied must not use up the receipt of its retry.
         let skipsReceipt = rejection == nil && hasInvocation && plan.name?.isRetry == false
         return Decide(
-            attempt: attempt, name: skipsReceipt ? plan.name?.token : plan.name, shards: nil,
+            attempt: attempt, name: skipsReceipt ? nil : plan.name, shards: nil,
             results: hasInvocation ? rejection.map(Receipt.results) : nil)
     }
 

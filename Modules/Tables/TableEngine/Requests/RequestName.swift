@@ -44,14 +44,6 @@ package struct RequestName: Equatable, Sendable {
         }
     }
 
-    /// The name without its invocation, if it has a token.
-    var token: RequestName? {
-        guard let content else { return nil }
-        var name = RequestName(digest: digest, .token(content: content))
-        name.scope = scope
-        return name
-    }
-
     func scoped(to scope: Scope, if isCounted: Bool) -> RequestName {
         var name = self
         name.scope = isCounted ? scope : nil

@@ -23,13 +23,8 @@ struct Decide: Step {
     let results: [ActionResult]?
     /// The names of the writes, if it commits a ``Series``.
     var series: [RequestName?] = []
-    /// The ID of a pending record that a commit creates for a later attempt.
-    var spare: UInt64?
-    /// The IDs of earlier attempts whose records can go. An attempt with a spare record has no opening for them.
-    var finished: [UInt64] = []
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
-        try Record.remove(finished, in: context)
         let receipt: Receipt? = PlantedBug.commitIgnoresReceipt.isPlanted ? nil : try context.receipts.receipt(of: name)
         let isPending: Bool =
             try Record.find(attempt.id, in: context) != nil || PlantedBug.abortedAttemptCommits.isPlanted
@@ -44,10 +39,6 @@ struct Decide: Step {
         try context.intents.resolve(committed: [attempt], aborted: [])
         try context.receipts.add(results ?? [], of: name)
         try shared.store()
-        // On a full disk, only the opening of an attempt keeps its receipt from the last of the reserve.
-        if let spare, !context.rows.isStoreFull {
-            try Record(time: context.time.wall, shards: nil).store(as: spare, in: context)
-        }
         return Answer(isCommitted: true, receipt: nil)
     }
 }
@@ -57,14 +48,12 @@ extension Decide {
         (attempt, name, shards, results) = try (buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack())
         guard buffer.readableBytes > 0 else { return }
         series = try buffer.unpack()
-        spare = try buffer.unpack()
-        finished = try buffer.unpack()
     }
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.pack(attempt, name, shards, results)
         // Release 0.5 reads no more.
-        if !series.isEmpty || spare != nil { buffer.pack(series, spare, finished) }
+        if !series.isEmpty { buffer.pack(series) }
     }
 }
 

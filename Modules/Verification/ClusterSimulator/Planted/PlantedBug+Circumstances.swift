@@ -155,7 +155,6 @@ extension PlantedBug {
             .backfillSkipsIntents, .commitIgnoresReceipt, .rejectionLeavesNoReceipt,
             .editIgnoresReceipt, .firstAttemptsShareReceipt, .retryAbsorbsAllFirstAttempts, .fullBudgetForgetsWrite,
             .seriesIgnoresReceipts, .seriesTakesBothTries, .seriesLeavesOneReceipt, .seriesSkipsEntries,
-            .spareRecordIsReused,
             .draftRefusesUnindexedItem, .lateLoadEntersTable, .abandonedDraftStays, .arrivingTableIsUsed,
             .expiryIgnoresItsRoom, .tableIsDroppedInOneStep, .failedVisitIsTheLast, .upkeepFailsSilently,
             .execIgnoresWatch, .followerRepeatsCommands:
