@@ -7,7 +7,11 @@ def cell:
     if length == 0 then ""
     else [map(.microseconds), map(.perSecond / 1000), map(.p99)] | map(median | digits) | join("; ")
     end;
+def ratios($other):
+    [of("Toystore"), of($other)] | transpose | map(.[0].microseconds / .[1].microseconds)
+    | "\(median | two) (\(min | two)–\(max | two))";
 
-([of("Toystore"), of("Valkey")] | transpose | map(.[0].microseconds / .[1].microseconds)) as $ratios
-| [$load, (of("Toystore", "Valkey", "etcd") | cell), ($ratios | "\(median | two) (\(min | two)–\(max | two))")]
-| "| \(join(" | ")) |"
+[
+    $load, (of("Toystore", "Valkey", "etcd") | cell), ratios("Valkey"),
+    (select(of("Before") != []) | (of("Before") | cell), ratios("Before"))
+] | "| \(join(" | ")) |"

@@ -4,5 +4,6 @@ def loads($system; $elements): map(select(.system == $system and .command == $co
 
 [
     "`\($command)`", $size, (loads("Toystore", "Valkey", "Kvrocks"; $size) | cell),
-    ratio(loads("Toystore"; $size); loads("Valkey"; $size), loads("Toystore"; .[0].size))
+    ratio(loads("Toystore"; $size); loads("Valkey"; $size), loads("Toystore"; .[0].size)),
+    (loads("Toystore"; $size) as $now | loads("Before"; $size) | select(length > 0) | cell, ratio($now; .))
 ] | "| \(join(" | ")) |"
