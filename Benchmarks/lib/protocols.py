@@ -37,11 +37,15 @@ class Protocol:
 
 
 class Redis(Protocol):
+    """The operation may also be push, for which all requests use one list."""
+
     def ask(self, number: int, key: bytes) -> None:
         if self.operation == "put":
             self.output += b"*3\r\n$3\r\nSET\r\n$%d\r\n%b\r\n$%d\r\n" % (len(key), key, len(self.value))
             self.output += self.value
             self.output += b"\r\n"
+        elif self.operation == "push":
+            self.output += b"*3\r\n$5\r\nRPUSH\r\n$4\r\nlist\r\n$%d\r\n%b\r\n" % (len(self.value), self.value)
         else:
             name = b"$3\r\nGET" if self.operation == "get" else b"$4\r\nINCR"
             self.output += b"*2\r\n%b\r\n$%d\r\n%b\r\n" % (name, len(key), key)
