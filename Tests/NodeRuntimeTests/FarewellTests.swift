@@ -75,6 +75,7 @@ struct FarewellTests {
             try await Task.sleep(for: .milliseconds(5))
         }
         async let stopped: Void = cluster.nodes[0].stop(grace: .seconds(50))
+        // Only a refused connection shows that the stop has closed the listener.
         while let other = try? await connect() { await other.close() }
         try await call(Self.put(""))
         release()
@@ -101,11 +102,13 @@ struct FarewellTests {
         }
         async let begun = refusal(of: Self.put("key", Self.needsAll))
         let ownCopy = RequestOptions(read: .one)
+        // Nothing reports that the node has begun the write, but its own copy shows it.
         while await node.get("key", options: ownCopy) == nil { try await Task.sleep(for: .milliseconds(5)) }
         async let stopped: Void = node.stop(grace: .seconds(50), refusingFor: .seconds(50))
         let get = Request.get(GetRequest(key: ByteBuffer(string: "key"), options: ownCopy))
         do {
             defer { release() }
+            // The stop runs in another task, and only a refusal shows that it has begun.
             while try await refusal(of: get) != GateRefusal.stopping.failure {}
         }
         let failure = try await begun

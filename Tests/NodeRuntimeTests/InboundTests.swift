@@ -90,6 +90,7 @@ struct InboundTests {
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
             .connect(host: node.endpoint.host, port: node.endpoint.port).get()
         try await channel.writeAndFlush(bytes)
+        // This connection reads no response, so the test polls for the key.
         // The status does not involve a shard. A request to one would also store the operations that wait there.
         while !Task.isCancelled, await node.clusterStatus().members.first?.keys != 1 {
             await Task.yield()
@@ -122,6 +123,7 @@ struct InboundTests {
             let beside = try await client.failure(.group, payload)
             #expect(beside == busy)
             try await channel.close()
+            // The node frees the room when it notices the close, which it reports to nobody.
             while try await client.failure(.group, payload) == busy {}
             let afterAnswer = try await client.failure(.group, payload)
             #expect(afterAnswer == nil)
@@ -195,6 +197,7 @@ struct InboundTests {
                 return
             }
             let written = node.clusterTime()
+            // The value expires by the cluster's clock, for which a task cannot sleep.
             while !Task.isCancelled, node.clusterTime() <= written + 1 { await Task.yield() }
             var payload = ByteBuffer()
             get.encode(into: &payload)
