@@ -3,6 +3,7 @@
 # Three nodes of release 0.5 are upgraded one after another, while clients use tables and queues at all of them. boto3
 # repeats some answered calls at other nodes, as if their replies were lost. Each call counts once, transfers keep their
 # sum, a global index equals its table, and no job is lost or repeated. The mixed cluster restores a backup of 0.5.
+# At each stage, every running node also writes and reads an indexed table with deep trees, and adds to a hot counter.
 # shellcheck source=Tests/BlackBox/lib/tables.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/tables.sh"
 version=0.5
@@ -18,6 +19,8 @@ use_tables "${ports[1]}"
 copies=("$venv/bin/python" "$root/Tests/BlackBox/tables/copies.py")
 succeeds "${copies[@]}" fill
 succeeds "$old/toystore" backup backup
+trees=("$venv/bin/python" "$root/Tests/BlackBox/rolling-upgrade/trees.py")
+succeeds "${trees[@]}" "$(url 1)"
 echo 0 >progress
 : >queues.log
 CLIENTS=4 LOST_REPLIES=0.3 "$venv/bin/python" "$root/Tests/BlackBox/tables/faults.py" "$(url 1)" "$(url 2)" "$(url 3)" \
@@ -28,8 +31,11 @@ declare -A loads=([tables]=$!)
 loads[queues]=$!
 started+=("${loads[@]}")
 
-# advances WHEN: waits for further jobs, and for further successes of each kind of call.
+# advances WHEN: uses the deep trees, and waits for further jobs, and for further successes of each kind of call.
 advances() {
+    local index running=()
+    for index in 1 2 3; do kill -0 "${pids[index]}" 2>/dev/null && running+=("$(url "$index")"); done
+    "${trees[@]}" "${running[@]}" >trees.log 2>&1 || fail "the client of the deep trees has failed $1" trees.log
     local name calls=$(($(<progress) + 10)) jobs=$(($(wc -l <queues.log) + 20)) deadline=$((SECONDS + 300))
     until (($(<progress) >= calls && $(wc -l <queues.log) >= jobs)); do
         for name in "${!loads[@]}"; do
