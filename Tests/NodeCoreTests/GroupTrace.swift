@@ -15,6 +15,12 @@ final class GroupTrace: StoredTrace {
     private static let names = ["a", "b", "c"]
 
     var lines: [(who: String, what: String)] = []
+    /// The calls to the store, each of which takes a round among the replicas.
+    var rounds: Int = 0
+    /// The bytes of the heads and pages that were written, which each replica logs.
+    var storedBytes: Int = 0
+    private let countsRows: Bool
+    private var pages: [PageName: ByteBuffer] = [:]
     private var planes = (0..<3).map { GroupPlane(own: id($0), seed: UInt64($0)) }
     /// That of node `c`.
     private let tables = TablePlane(seed: 1)
@@ -24,7 +30,8 @@ final class GroupTrace: StoredTrace {
     private let interpreters = GroupInterpreters(
         databases: DatabaseLimits(valueBytes: 100, time: .seconds(1), clocks: .stopped), scripts: { _, _ in .null })
 
-    init() {
+    init(countsRows: Bool = true) {
+        self.countsRows = countsRows
         let runners: @Sendable (ByteBuffer) -> [NodeID] = { group in
             if case .tables(.shard(32...)) = GroupKind(name: group) { [Self.id(1)] } else { [Self.id(0)] }
         }
@@ -91,6 +98,7 @@ final class GroupTrace: StoredTrace {
         while !waiting.isEmpty {
             let (node, effect) = waiting.removeFirst()
             let own = Self.names[node]
+            if case .store = effect { rounds += 1 }
             switch effect {
             case .reply(let outcome, let client):
                 clients[Int(client)](outcome)
@@ -112,6 +120,14 @@ final class GroupTrace: StoredTrace {
             case .store(.swapHead(let old, let new), let group, let call, _) where heads[group] == old:
                 lines.append((own, "swaps the head of \(String(buffer: group))"))
                 heads[group] = new
+                storedBytes += new?.readableBytes ?? 0
+                tell(node, .stored(.written, call: call))
+            case .store(.writePage(let name, let bytes), _, let call, _):
+                pages[name] = bytes
+                storedBytes += bytes.readableBytes
+                tell(node, .stored(.written, call: call))
+            case .store(.deletePage(let name), _, let call, _):
+                pages[name] = nil
                 tell(node, .stored(.written, call: call))
             case .store(let call, _, _, _):
                 lines.append((own, "\(call)"))
@@ -125,14 +141,14 @@ final class GroupTrace: StoredTrace {
                 program, on: rows, of: GroupKind(name: batch.group), at: CommonTime(1_800_000_000_000))
             var text = "runs \(Self.name(of: program, in: batch.group))"
             if !end.awaited.isEmpty { text += ", which waits" }
-            if case .tables(.shard) = GroupKind(name: batch.group) {
+            if countsRows, case .tables(.shard) = GroupKind(name: batch.group) {
                 let census = try ShardCensus(of: rows)
                 text += ": rows \(census.rows), intents \(census.intents), records \(census.records)"
             }
             lines.append((node, text))
             return end
-        } load: { _ in
-            nil
+        } load: { [pages] in
+            pages[$0]
         }
     }
 

@@ -19,6 +19,14 @@ import Testing
         #expect(try node.perform(.get(["a"])) == "items" && node.sent(.read).count == 2)
     }
 
+    @Test func `a read of items that do not change takes two rounds, and holds none`() throws {
+        let keys = ["a", "b", "c", "d"]
+        try node.perform(.write(keys.map { put("p=\($0)") }))
+        #expect(try node.perform(.get(keys)) == "items")
+        let rounds = node.rounds.filter { !$0.isEmpty }.map { Set($0.map(\.kind)) }
+        #expect(rounds == [[.read], [.read]])
+    }
+
     @Test func `a read holds its items if one is absent or changes, and its failure is certain`() throws {
         #expect(try node.perform(.get(["c", "d"]), at: .decide) { _ in .lost } == "notApplied")
         let result = try node.perform(.get(["a", "b"]), at: .read) { _ in
