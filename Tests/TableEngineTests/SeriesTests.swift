@@ -130,6 +130,14 @@ import Testing
         #expect(try result == "written conflict" && entries() == [item("p=a c=red n=1")])
     }
 
+    @Test func `a write whose time ends behind an outage gets that as its reason`() throws {
+        let result = try node.perform(add(as: 0), add(as: 1), at: .prepare) { _ in
+            node.pass(seconds: 8)
+            return .lost
+        }
+        #expect(result == "unknown notApplied")
+    }
+
     @Test func `a write outlasts the timeout of an older one in its series`() throws {
         let young = try add(as: 2)
         let result = try node.perform(add(as: 0), add(as: 1), at: .decide) { step in

@@ -46,7 +46,7 @@ final class WriteLines {
             lines[row] = Array(writes.dropFirst())
             return Transaction.run(first.plan, for: first.errand) { [self] result in
                 first.completion(result)
-                advance(row, returning: [])
+                advance(row, returning: [], after: result.setback)
             }
         }
         let series = Self.series(from: writes, on: row)
@@ -60,18 +60,24 @@ final class WriteLines {
         Transaction.run(.series(series), in: first.plan.home, for: errand) {
             [self] (result: Result<Series.Report, Setback>) in
             switch result {
-            case .success(let report): advance(row, returning: Self.end(members, with: report))
-            case .failure(let setback): advance(row, returning: Self.end(members, after: setback))
+            case .success(let report): advance(row, returning: Self.end(members, with: report), after: nil)
+            case .failure(let setback): advance(row, returning: Self.end(members, after: setback), after: setback)
             }
         }
     }
 
     /// Goes on after a transaction, of whose writes some return to the front of the line.
-    private func advance(_ row: ByteBuffer, returning: [Write]) {
+    private func advance(_ row: ByteBuffer, returning: [Write], after setback: Setback?) {
         let waiting = returning + (lines.removeValue(forKey: row) ?? [])
         let timely = waiting.filter { !$0.errand.isLate }
         if !timely.isEmpty { begin(timely, on: row) }
-        for write in waiting where write.errand.isLate { write.completion(.failure(.failed(.conflict([0])))) }
+        for write in waiting where write.errand.isLate { write.completion(.failure(Self.delay(by: setback))) }
+    }
+
+    /// Returns why a write has run out of time behind a transaction: the outage that this has met, or else the line.
+    private static func delay(by setback: Setback?) -> Setback {
+        guard let setback, setback.cause.kind == .unavailable else { return .failed(.conflict([0])) }
+        return setback.withoutEffect
     }
 
     private static func series(from writes: [Write], on row: ByteBuffer) -> Series {
