@@ -67,6 +67,15 @@ import Testing
         #expect(!shop.steps.contains(.findSharding))
     }
 
+    @Test(arguments: [4, 64]) func `an unreadable step names the member that needs 64 shards`(count: Int) throws {
+        let node = FaultyNode(shards: count)
+        node.plane.note(shardingRefusal: "upgrade n3")
+        let outcomes = try node.handle([.requested(.write([put("p=a")]), client: 0)], at: .prepare) { _ in
+            .refused(.invalid)
+        }
+        #expect(String(describing: outcomes).contains("upgrade n3") == (count != 64))
+    }
+
     @Test func `a catalogue that has lost its state takes the number from a table`() throws {
         let shop = Shop(shards: 8, secondSetting: 2)
         _ = try shop.run(in: .catalogue) { try $0.rows.remove(RowKeys.key(.state)) }

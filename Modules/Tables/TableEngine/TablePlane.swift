@@ -50,7 +50,7 @@ package final class TablePlane: StateMachine {
     package func limitOutputs(_ isSupported: Bool) { calls.outputs.isEnforced = isSupported }
 
     /// Sets why not all members can use another number of shards than 64, or `nil` if they can.
-    package func note(shardingRefusal: String?) { catalogue.shardingRefusal = shardingRefusal }
+    package func note(shardingRefusal: String?) { calls.shardingRefusal = shardingRefusal }
 
     /// Sets whether all members have the capability `sharedCommits`.
     package func shareCommits(_ isSupported: Bool) { calls.sharesCommits = isSupported }

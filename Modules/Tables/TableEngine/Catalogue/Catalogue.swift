@@ -11,8 +11,6 @@ final class Catalogue {
         GroupFailure(.damaged, "the catalogue has lost one of these tables: run toystore repair --accept-loss"))
 
     let calls: Calls
-    /// Why the first table can only have the standard sharding.
-    var shardingRefusal: String?
     private var hasReportedShards: Bool = false
     /// A version that all shards are known to have.
     private var fencedVersion: Int = 0

@@ -37,7 +37,7 @@ struct TableEdit {
     private func create(_ table: Table, at version: Int) {
         var proposal = table
         proposal.schema.sharding = Sharding(count: catalogue.calls.limits.shardCount)
-        guard let refusal = catalogue.shardingRefusal, proposal.schema.sharding != .standard else {
+        guard let refusal = catalogue.calls.shardingRefusal, proposal.schema.sharding != .standard else {
             return replace(nil, by: proposal)
         }
         // That member may run the catalogue, and does not know `FindSharding`.

@@ -60,6 +60,8 @@ final class Calls {
     var latestVersion: Int = 0
     var countsAttempts: Bool = true
     var sharesCommits: Bool = false
+    /// Why not all members can use another sharding than the standard one.
+    var shardingRefusal: String?
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.
@@ -126,9 +128,18 @@ final class Calls {
         lines.abandon()
     }
 
+    /// Adds the way out to the failure of a runner of release 0.5, which only says that it cannot read something.
+    private func explain(_ failure: GroupFailure) -> GroupFailure {
+        guard failure.kind == .invalid, limits.shardCount != Sharding.standard.count, let shardingRefusal else {
+            return failure
+        }
+        return GroupFailure(
+            .invalid, "\(failure.reason). This node has --table-shards \(limits.shardCount). \(shardingRefusal)")
+    }
+
     private func answer<Answer: Packable>(in outcome: GroupOutcome, for table: String) -> Result<Answer, Setback> {
         switch outcome {
-        case .notApplied(let failure): return .failure(.failed(.notApplied(failure)))
+        case .notApplied(let failure): return .failure(.failed(.notApplied(explain(failure))))
         case .unknown(let failure): return .failure(.failed(.unknown(failure)))
         case .done(var output):
             do {
