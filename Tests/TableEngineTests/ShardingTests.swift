@@ -76,6 +76,18 @@ import Testing
         #expect(String(describing: outcomes).contains("upgrade n3") == (count != 64))
     }
 
+    @Test func `a transaction whose entries are too large for the only shard ends with its first step`() throws {
+        let node = FaultyNode(shards: 1)
+        node.shop.edit { table in
+            table.schema.indexes = (0..<16).map {
+                IndexSchema(name: "c\($0)", key: Shop.index.key, isGlobal: true, projected: nil)
+            }
+        }
+        let result = try node.perform(.write((0..<10).map { ItemChange(.put, largeItem("p=k\($0) c=red")) }))
+        #expect(result == "notApplied")
+        #expect(node.sent(.prepare).count == 1)
+    }
+
     @Test func `a catalogue that has lost its state takes the number from a table`() throws {
         let shop = Shop(shards: 8, secondSetting: 2)
         _ = try shop.run(in: .catalogue) { try $0.rows.remove(RowKeys.key(.state)) }

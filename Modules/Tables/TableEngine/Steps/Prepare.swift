@@ -71,6 +71,7 @@ struct Prepare: Step {
             opening?.name != nil && (draft.itemBytes < Self.receiptBytes || own.allSatisfy { $0.next == nil })
         if work.series != nil { context.freesLessThanReceipt = true }
         if let opening {
+            try Self.checkSize(ofHome: own)
             try Record.remove(opening.finished, in: context)
             if opening.isSole, foreign.isEmpty {
                 for change in own { try change.apply(to: context.rows) }
@@ -86,6 +87,15 @@ struct Prepare: Step {
         }
         for change in own { try context.intents.add(change, of: attempt) }
         return .promised(Promise(results: draft.results, entries: foreign, itemBytes: draft.itemBytes))
+    }
+
+    /// A home applies its changes in one step. The failure is not `tooLarge`, because halves would not help.
+    private static func checkSize(ofHome changes: [RowChange]) throws(GroupFailure) {
+        let limit = GroupLimits().programBytes
+        let byteCount = changes.reduce(0) { $0 + ($1.isSetting ? $1.byteCount : 0) }
+        guard byteCount > limit else { return }
+        throw GroupFailure(
+            .invalid, "the items and entries for one shard have more than \(limit >> 20) MiB: write fewer at once")
     }
 }
 
