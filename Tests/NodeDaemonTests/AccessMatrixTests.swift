@@ -230,6 +230,25 @@ import WireFormat
         }
     }
 
+    @Test func `a series of reads ends where the login changes`() async throws {
+        try await SecureNode.run { node in
+            let owner = try await Role.owner.logIn(at: node)
+            let monitor = try await Role.monitor.logIn(at: node)
+            // A connection forms series only after some dozens of small values.
+            var commands = (0..<64).map { "GET k\($0)" }
+            var expected = ["+OK"] + Array(repeating: "$-1", count: 64)
+            for number in 0..<40 {
+                commands += ["AUTH \(monitor.token ?? "")", "GET km\(number)"]
+                commands += ["AUTH \(owner.token ?? "")", "GET ko\(number)"]
+                expected += ["+OK", "-NOPERM", "+OK", "$-1"]
+            }
+            expected.append("+OK")
+            let replies = try await owner.redis(commands.joined(separator: "\r\n")).split(separator: "\r\n")
+            let codes = replies.map { String($0.prefix { $0 != " " }) }
+            #expect(codes == expected)
+        }
+    }
+
     @Test func `a connection of HTTP does not keep the token of an earlier request`() async throws {
         try await SecureNode.run { node in
             let token = try #require(try await Role.administrator.logIn(at: node).token)

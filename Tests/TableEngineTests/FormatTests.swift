@@ -68,6 +68,14 @@ import Testing
         #expect(words.joined() == golden.filter { !$0.isWhitespace })
     }
 
+    @Test func `a decision without a series has only the fields that earlier releases read`() throws {
+        var step = Decide(attempt: Attempt(home: 3, id: 7), name: nil, shards: [5], results: [])
+        let golden = "03 0000000000000007 00 010105 0100"
+        #expect(hex(step.packed) == golden.filter { !$0.isWhitespace })
+        step.series = [nil, nil]
+        #expect(try Decide(packed: step.packed).series.count == 2)
+    }
+
     @Test func `a program that is cut fails, and one that is changed does not trap`() throws {
         let shop = Shop(shards: 2)
         shop.failing = [.resolve]

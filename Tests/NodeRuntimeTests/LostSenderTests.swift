@@ -1,0 +1,63 @@
+import NIOCore
+import NIOPosix
+import RPC
+import RedisCommands
+import StateMachines
+import Testing
+import WireFormat
+
+@testable import NodeRuntime
+@testable import RowGroups
+
+@Suite(.timeLimit(.minutes(2))) struct LostSenderTests {
+    private func connect(to node: NodeServer) async throws -> RPCClientConnection {
+        let hello = try Hello(
+            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: .extensions)
+        return try await RPCClientConnection.connect(
+            to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
+    }
+
+    private func ask(_ kind: GroupQuestion.Kind, in database: Int, over connection: RPCClientConnection) async throws
+        -> GroupAnswer.Kind
+    {
+        let question = GroupQuestion(
+            group: DatabaseStep.groups[database], sender: 1, call: 1, acknowledged: [], kind: kind)
+        var payload = ByteBuffer()
+        question.encode(into: &payload)
+        payload = try await connection.call(.group, payload: payload, timeout: .seconds(60)).payload
+        return try GroupAnswer(decoding: &payload).kind
+    }
+
+    private func pop(in database: Int) -> GroupQuestion.Kind {
+        let words = ["BLPOP", "jobs", "30"].map { ByteBuffer(string: $0) }
+        var program = ByteBuffer()
+        DatabaseStep(.call(.command(words)), in: database).encode(into: &program)
+        return .run(
+            GroupQuestion.Attempt(
+                number: 1, ticket: nil, program: program, age: .zero, patience: .seconds(30), lifetime: .seconds(60)))
+    }
+
+    @Test func `the end of a connection dismisses its node's waiters on each event loop that it has asked`()
+        async throws
+    {
+        let cluster = try await LocalCluster(1) { $0.eventLoops = 4 }
+        let node = cluster.nodes[0]
+        let lasting = try await connect(to: node)
+        // Nothing reports that a command waits, so connections keep ending. Their pings rule out silence as the cause.
+        let closing = Task {
+            while !Task.isCancelled {
+                let brief = try await connect(to: node)
+                for database in DatabaseStep.databases { _ = try? await ask(.ping, in: database, over: brief) }
+                await brief.close()
+            }
+        }
+        for database in DatabaseStep.databases {
+            let answer = try? await ask(pop(in: database), in: database, over: lasting)
+            #expect(answer == GroupAnswer.Kind.declined(.timeout), "database \(database)")
+        }
+        closing.cancel()
+        _ = await closing.result
+        await lasting.close()
+        await cluster.stop()
+    }
+}
