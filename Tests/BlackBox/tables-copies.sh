@@ -126,4 +126,17 @@ prints '^orders +p, s +40 .* ends +local, global$' other tables
 prints 'share 64 shards' other tables
 says rows 'table-shards 2 has no effect.* at 64' 10
 refused 1 '^toystore: the backup lacks these tables: large' other restore second --revive
+
+succeeds tar xf "$root/Tests/EarlierReleases/table-shards.tar.gz"
+new_port
+other_port=$port
+start stacks --port "$port" --data-dir stacks
+says stacks '^ready ' 60
+for key in {0..149}; do
+    printf '{"Item":{"g":{"S":"g%d"},"p":{"S":"%d"},"v":{"S":"%01000d"}}}\n' "$key" "$key" "$key"
+done >stacked
+has stacked stacked
+prints 'share 2 shards' other tables
+use_tables "$other_port"
+prints '"Count": 150' dynamodb scan --table-name stacked --index-name index0 --select COUNT
 echo "tables are exported, imported, backed up and restored"
