@@ -21,17 +21,17 @@ struct LiveRanges: Sendable {
     /// The offset of the next record, or `nil` after the last.
     var next: Int? { rest.first?.offset }
 
-    /// Removes and returns ranges of whole records, which cost about as much as reading `budget` bytes.
+    /// Removes and returns the ranges of the records that begin within `budget` bytes from the next one on. So a step
+    /// copies as much as one that reads these bytes.
     mutating func take(budget: Int) -> [Range<Int>] {
+        guard let start = next else { return [] }
         var ranges: [Range<Int>] = []
-        var cost = 0
-        while cost < budget, let slot = rest.popFirst() {
+        while let slot = rest.first, slot.offset - start < max(budget, 1) {
+            rest.removeFirst()
             let end = slot.offset + slot.byteCount
             if let last = ranges.last, slot.offset - last.upperBound <= Self.callByteCount {
-                cost += end - last.upperBound
                 ranges[ranges.count - 1] = last.lowerBound..<end
             } else {
-                cost += slot.byteCount + (ranges.isEmpty ? 0 : Self.callByteCount)
                 ranges.append(slot.offset..<end)
             }
         }
