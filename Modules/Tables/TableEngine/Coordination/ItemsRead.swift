@@ -27,7 +27,12 @@ struct ItemsRead {
         var errand = errand
         let rows: [ByteBuffer] = items.map { $0.row(in: tables) }
         let shards: [(shard: Int, places: [Int])] = errand.shards(of: rows)
-        if rows.count == 1 { return errand.read(.keys(rows), in: shards[0].shard) { next($0.map(\.items)) } }
+        if rows.count == 1 {
+            return errand.read(.keys(rows), in: shards[0].shard) { result in
+                guard let found = result.value(else: next)?.items else { return }
+                next(found.count == 1 ? .success(found) : .failure(.failed(.transactionIsTooLarge)))
+            }
+        }
         var byteCount = 0
         if shards.count > 1 {
             errand.width = shards.count
