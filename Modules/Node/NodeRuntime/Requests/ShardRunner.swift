@@ -156,16 +156,9 @@ final class ShardRunner: @unchecked Sendable {
         guard !isFinishScheduled else { return }
         isFinishScheduled = true
         eventLoop.assumeIsolatedUnsafeUnchecked().execute {
-            guard self.machine.writeCount > 0 else { return self.finishScheduledBatch() }
-            // The tasks that were queued meanwhile, such as the turns of clients, bring further writes. These then
-            // share the system call for each peer, and the store's next commit.
-            self.eventLoop.assumeIsolatedUnsafeUnchecked().execute { self.finishScheduledBatch() }
+            self.isFinishScheduled = false
+            self.finishBatch()
         }
-    }
-
-    private func finishScheduledBatch() {
-        isFinishScheduled = false
-        finishBatch()
     }
 
     /// Ends a batch of events: performs its reads, submits its writes, and flushes every connection with new data.
