@@ -50,7 +50,7 @@ import Testing
             try perform(.write((first..<first + 20).map(put), name: nil), expecting: "written")
         }
         var random = SeededGenerator(seed: 1)
-        try expect("PutItem", times: Self.items, rounds: 1.6, bytes: 11_300) { number in
+        try expect("PutItem", times: Self.items, rounds: 1.8, bytes: 7200) { number in
             // An SDK names each write, which leaves a receipt.
             let digest = ByteBuffer(bytes: (0..<16).map { _ in UInt8(truncatingIfNeeded: random.next()) })
             let name = RequestName(digest: digest, .invocation(isRetry: false))
@@ -63,7 +63,7 @@ import Testing
     }
 
     @Test func `a push stays within its budget of rounds and bytes`() throws {
-        try expect("RPUSH", times: 1000, rounds: 1.07, bytes: 4600) { number in
+        try expect("RPUSH", times: 1000, rounds: 1.05, bytes: 4500) { number in
             nodes.lines = []
             nodes.send("RPUSH jobs \(String(repeating: "j", count: 100))", of: "client", to: 2)
             try #require(nodes.lines.contains { $0 == ("c → client", "\(number + 1)") })
