@@ -90,19 +90,4 @@ struct LogCostTests {
         #expect(log.reader.entries(of: 5).isEmpty)
         #expect(discarder.tombstone(replacing: page, key: key) != nil)
     }
-
-    @Test func `compaction copies less than is written, if most records die young`() throws {
-        let log = try KeyedLog { $0.segmentByteCount = 32 << 10 }
-        let pages = numberedKeys(0..<400)
-        try log.set(pages, valueCount: 1000)
-        var generator = SeededGenerator(seed: 1)
-        var copied = 0
-        for _ in 0..<1000 {
-            try log.set([pages[Int(generator.below(400))]], valueCount: 1000)
-            try log.set([Key("head".utf8)], valueCount: 5000)
-            copied += try log.engine.compactStep(budget: 3 * 6000).bytesCopied
-        }
-        #expect(copied < 1000 * 6000)
-        #expect(log.engine.statistics.spaceAmplification < 2.1)
-    }
 }

@@ -1,8 +1,9 @@
 /// Chooses the segment to compact.
 ///
 /// Damaged segments come first. Otherwise, while the log is too long for its live data, it is the one with the most
-/// garbage. If the disk runs short of space, any segment qualifies that is at least 1/30 garbage. In each case, there
-/// must be space for a copy of the live data.
+/// garbage. Its share of garbage is at least the average, so each copied byte frees more than `threshold − 1` bytes. If
+/// the disk runs short of space, any segment qualifies that is at least 1/30 garbage. In each case, there must be space
+/// for a copy of the live data.
 ///
 /// Each failed sync ends a segment early. If there are too many short ones, they are merged, because each has an open
 /// file.
@@ -22,14 +23,11 @@ struct CompactionChoice {
     let isShort: Bool
     let isIdle: Bool
     let reserve: SpaceReserve
-    /// Whether the log has passed its threshold, and has not lost a third of that garbage yet. Copies that are made
-    /// together fill segments that stay dense. Spread among new records, which die young, they are soon copied again.
-    var isLogTooLong: Bool
 
     private static let shortSegmentLimit = 16
 
     /// Returns the number of the segment, or `nil` if none is worth it. O(segments).
-    mutating func segment(in catalog: borrowing Catalog) -> UInt32? {
+    func segment(in catalog: borrowing Catalog) -> UInt32? {
         let isNearlyOut = free < reserve.floor(for: .copy)
         let shareOfReserve = reserve.byteCount / 16 / max(catalog.segments.count, 1)
         var live = 0
@@ -74,9 +72,7 @@ struct CompactionChoice {
         // Older segments go first, because drops in later ones wait for them.
         if let oldest { return oldest }
         if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
-        let allowance = (configuration.compactionThreshold - 1) * Double(live)
-        isLogTooLong = Double(total - live) > (isLogTooLong ? allowance * 2 / 3 : allowance)
-        guard isShort || isLogTooLong else { return nil }
+        guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
         return best?.number ?? expired
     }
 }

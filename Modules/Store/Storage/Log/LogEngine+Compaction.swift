@@ -64,10 +64,9 @@ extension LogEngine {
 
     private func chooseSegment(_ writer: inout Writer) -> UInt32? {
         let free = reserve.byteCount > 0 ? freeSpace(&writer) ?? .max : .max
-        var choice = CompactionChoice(
+        let choice = CompactionChoice(
             configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
-            isIdle: writer.isIdle, reserve: reserve, isLogTooLong: writer.isLogTooLong)
-        defer { writer.isLogTooLong = choice.isLogTooLong }
+            isIdle: writer.isIdle, reserve: reserve)
         return catalog.withLock { catalog in
             catalog.choices += 1
             let chosen: UInt32? = choice.segment(in: catalog)

@@ -29,9 +29,8 @@ public final class LogEngine: StorageEngine {
         public static let reserveDivisor = 32
         /// The limits of the default reserve, in bytes.
         public static let reserveLimits = 4 << 20...256 << 20
-        /// The ratio of log bytes to live bytes above which compaction begins. It then goes on until a third of that
-        /// garbage is gone. Must be above 1.
-        public var compactionThreshold = 1.9
+        /// The ratio of log bytes to live bytes above which compaction works. Must be above 1.
+        public var compactionThreshold = 1.6
         /// The seed of the nonces, together with the segment's number and the sequence number. Use a random number if
         /// the stored values come from others: somebody who knows a nonce can make a value that passes for a record.
         public var seed: UInt64 = 0
@@ -219,8 +218,6 @@ struct Writer: Sendable {
     /// The drops that wait for a segment to be deleted. Only looked up, never iterated.
     var waiting: [UInt32: [DropName]] = [:]
     var compaction: Compaction?
-    /// See ``CompactionChoice/isLogTooLong``.
-    var isLogTooLong: Bool = false
     var unsyncedTails: [UnsyncedTail] = []
     /// The value of ``LogEngine/lossSequence`` to store, without losses that another start may turn out to be able to
     /// read.
