@@ -110,10 +110,11 @@ within get 18.5 7.9
 with_atomic_port=1 start_counted 3
 asked=(1 2 3)
 eventually load push
-within push 325 39 1.3 15000
+within push 275 35 1.15 14500
 eventually curl -s -m 60 --fail-with-body -H 'X-Amz-Target: DynamoDB_20120810.CreateTable' \
     -d "$(jq -n --arg table items -f Benchmarks/lib/table.jq)" "$(url 1 /)"
 eventually load PutItem
-within PutItem 485 42 1.6 26500
-within GetItem 235 19.5 1.1 0
-within TransactGetItems 590 48.5 3.6 0
+within PutItem 420 41 1.8 17000
+# A read logs nothing, but the upkeep may write meanwhile.
+within GetItem 140 16 1.1 20
+within TransactGetItems 370 37.5 3.6 20
