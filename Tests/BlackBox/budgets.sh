@@ -117,4 +117,5 @@ eventually load PutItem
 within PutItem 420 41 1.8 17000
 # A read logs nothing, but the upkeep may write meanwhile.
 within GetItem 140 16 1.1 20
-within TransactGetItems 370 37.5 3.6 20
+# Two shards share their messages if they have the same runner, which depends on the random IDs of the nodes.
+within TransactGetItems 375 44 3.6 20
