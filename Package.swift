@@ -221,6 +221,16 @@ let package = Package(
             "Backup", in: "Background",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
+        module(
+            "Snapshots", in: "Archiving",
+            ["PlantedBugs", "StateMachines", "Causality", "RowGroups", "TableEngine", "TableItems"]),
+        module(
+            "Archive", in: "Archiving",
+            [
+                "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
+                "RowGroups",
+                "TableItems", "TableEngine", "Snapshots", heap,
+            ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
         module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),

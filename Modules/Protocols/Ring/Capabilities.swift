@@ -70,6 +70,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let tableShards: Self = Self(rawValue: 1 << 26)
     /// Reads the steps with which writes of tables share their commits.
     package static let sharedCommits: Self = Self(rawValue: 1 << 27)
+    /// Reads heads of format 2, and takes part in snapshots, the archive and a standby.
+    package static let snapshots: Self = Self(rawValue: 1 << 28)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -81,7 +83,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps, .tableShards, .sharedCommits,
+        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots,
     ]
 }
 
