@@ -65,6 +65,12 @@ extension FuzzTarget {
         @Sendable func use(_ segment: ByteBuffer) {
             var check: SegmentCheck = SegmentCheck(of: store.segments[0])
             for piece in segment.pieces(of: 200) { check.append(piece) }
+            var extractor = SegmentExtractor(of: store.segments[0])
+            if let extract = extractor.append(segment), extract.readableBytes > 0 {
+                check = SegmentCheck(of: SealedSegment(extractOf: store.segments[0], byteCount: extract.readableBytes))
+                check.append(extract)
+                require(check.isIntact, "the extract of intact batches is damaged")
+            }
             SampleStore.use([SampleStore.segmentName: segment])
         }
         return FuzzTarget(oneOf: [

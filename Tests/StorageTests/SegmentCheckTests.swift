@@ -27,9 +27,13 @@ import VirtualDisk
 
     private func isIntact(_ bytes: ByteBuffer, inPiecesOf size: Int) -> Bool {
         var (check, rest) = (SegmentCheck(of: segment), bytes)
+        var extractor = SegmentExtractor(of: segment)
+        var extract: ByteBuffer? = ByteBuffer()
         while rest.readableBytes > 0, let piece = rest.readSlice(length: min(size, rest.readableBytes)) {
             check.append(piece)
+            if let next = extractor.append(piece) { extract?.writeImmutableBuffer(next) } else { extract = nil }
         }
+        if bytes.readableBytes >= segment.byteCount { #expect(extract == (check.isIntact ? bytes : nil)) }
         return check.isIntact
     }
 

@@ -254,6 +254,8 @@
 
     /// A backup succeeds with one holder of each partition, which may have missed writes.
     case backupAcceptsMinority
+    /// A backup omits a batch that has a page, together with the plain keys in it.
+    case extractOmitsWholeBatch
     /// A member merges the copies of a backup whatever generation they were read under.
     case oldBackupIsMerged
     /// A restore writes to the owners only, while reads still ask the former holders.

@@ -43,6 +43,15 @@ public struct SealedSegment: Hashable, Sendable {
         fingerprint = Checksum.of(try file.read(end - tailStart, at: tailStart), seed: entry.nonce ^ UInt64(end))
     }
 
+    /// Describes a segment's extract (`SegmentExtractor`), given its size. The fingerprint depends on that size, so
+    /// an extract that was cut short does not pass for a smaller one.
+    package init(extractOf segment: SealedSegment, byteCount: Int) {
+        number = segment.number
+        nonce = segment.nonce
+        self.byteCount = byteCount
+        fingerprint = segment.fingerprint &+ UInt64(truncatingIfNeeded: segment.byteCount - byteCount)
+    }
+
     /// Writes the number in 4 bytes, the nonce and the fingerprint in 8 each, and the length as a varint.
     public func encode(into buffer: inout ByteBuffer) {
         buffer.writeMultipleIntegers(number, nonce, fingerprint)

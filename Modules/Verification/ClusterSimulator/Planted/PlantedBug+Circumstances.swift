@@ -132,7 +132,7 @@ extension PlantedBug {
         case .gapWakesNobody: .overflowingJournals
         case .rangeOutrunsAMember: .sparseRange
         case .feedIgnoresBoots: .restoredFeed
-        case .backupAcceptsMinority, .oldBackupIsMerged, .restoreSkipsHolders: .backup
+        case .backupAcceptsMinority, .extractOmitsWholeBatch, .oldBackupIsMerged, .restoreSkipsHolders: .backup
         case .tokenOutlivesRevocation, .minorityConfirmsLedger, .ledgerIsConfirmedBeforeStored,
             .requirementOverlooksSilentMember, .newNodeAllowsPlaintext, .rotationOverlooksSilentMember,
             .formerMemberStopsAsking, .revokedCallerGoesOn:
