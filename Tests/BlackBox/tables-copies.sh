@@ -31,6 +31,7 @@ succeeds "$toystore" backup backup
 prints '^table large has 6 items' "$toystore" backup backup
 files=(backup/segments/table-*)
 ((${#files[@]} == 3)) || fail "the files of the earlier backup are left"
+(($(cat backup/segments/*.log | wc -c) < 100000)) || fail "the backup has the pages of the tables"
 succeeds "${client[@]}" delete large
 prints 'large was left alone, because deleted items could return' "$toystore" restore backup
 prints 'large was left alone' "$toystore" restore backup --as-writes ''

@@ -126,8 +126,9 @@ struct BackupRun: Sendable {
                     var copy = begun
                     while let request = try copy.nextRequest() {
                         let began = ContinuousClock.now
+                        let missing = copy.missingByteCount
                         let byteCount = try copy.handle(await links.ask(request, in: links.cluster))
-                        progress.advance(by: byteCount)
+                        progress.advance(by: missing - copy.missingByteCount)
                         try await rate?.pause(after: byteCount, since: began)
                     }
                     return copy

@@ -55,7 +55,7 @@ public struct BackupDirectory: Sendable {
     /// Reads all of it.
     public func existingFile(of segment: SealedSegment, at member: NodeID) -> BackupFile? {
         guard let file = try? fileSystem.openFile(path(of: segment, at: member)),
-            let found = try? SegmentReading(file, of: segment).finish(at: member)
+            let found = try? SegmentReading(file, of: segment).finish(as: segment, at: member)
         else { return nil }
         return found.isIntact ? found : nil
     }
@@ -63,6 +63,24 @@ public struct BackupDirectory: Sendable {
     /// Returns whether the directory has a file for a segment, intact or not.
     public func hasFile(of segment: SealedSegment, at member: NodeID) -> Bool {
         (try? fileSystem.openFile(path(of: segment, at: member))) != nil
+    }
+
+    /// Returns what the directory has of some segments of a member, by their numbers: the extract, or else the segment
+    /// itself. Only the names and the sizes of the files are checked.
+    func storedForms(of segments: [SealedSegment], at member: NodeID) -> [UInt32: SealedSegment] {
+        let names = (try? fileSystem.list(segmentsPath)) ?? []
+        let namesByStem = Dictionary(grouping: names, by: BackupFile.stem(ofName:))
+        var forms: [UInt32: SealedSegment] = [:]
+        for segment in segments {
+            for name in namesByStem[BackupFile.stem(ofName: BackupFile.name(of: segment, at: member))] ?? [] {
+                guard let byteCount = try? fileSystem.openFile(segmentsPath + "/" + name).byteCount(),
+                    byteCount <= (forms[segment.number] ?? segment).byteCount
+                else { continue }
+                let form = SealedSegment(extractOf: segment, byteCount: byteCount)
+                if BackupFile.name(of: form, at: member) == name { forms[segment.number] = form }
+            }
+        }
+        return forms
     }
 
     /// Reads a file of the manifest. Returns what is wrong with it, or `nil` if it is as it was written.

@@ -17,7 +17,7 @@ public struct BackupManifest: Equatable, Sendable {
         public let files: [BackupFile]
         /// Whether the files may have objects with a register.
         let hasRegisters: Bool
-        /// Whether they may have objects of groups.
+        /// Whether the member has had objects of groups, which a segment that was copied whole may contain.
         var hasGroups: Bool = false
 
         /// The size of the files in bytes.
@@ -170,7 +170,7 @@ extension BackupManifest {
 public struct BackupFile: Equatable, Sendable {
     /// The member whose segment it is.
     public let member: NodeID
-    /// The segment.
+    /// The segment. If the file omits the records of groups, the size and the fingerprint are those of the file.
     public let segment: SealedSegment
     /// The checksum of the last chunk, for which that of the chunk before is the seed.
     let checksum: UInt64
@@ -183,6 +183,9 @@ public struct BackupFile: Equatable, Sendable {
     static func name(of segment: SealedSegment, at member: NodeID) -> String {
         "\(member)-\(segment.number)-\(String(segment.fingerprint, radix: 16)).log"
     }
+
+    /// Returns the part of a name before the fingerprint.
+    static func stem(ofName name: String) -> Substring { name[..<(name.lastIndex(of: "-") ?? name.endIndex)] }
 
     /// Returns the member whose file has this name, or `nil` if a backup does not create such a name.
     static func member(inName name: String) -> NodeID? {

@@ -56,10 +56,15 @@ public struct SegmentCopy: Sendable {
 
     /// Syncs the file, gives it its name, and reads the rest of it back.
     public func finish() throws(BackupFailure) -> BackupFile {
+        try finish(as: segment)
+    }
+
+    /// Does the same for a file whose chunks were those of the segment's extract.
+    func finish(as stored: SealedSegment) throws(BackupFailure) -> BackupFile {
         let copy = try BackupFailure.converting { () throws(StorageFailure) in
             try file.dataSync()
-            try directory.fileSystem.rename(path + Self.draftSuffix, to: path)
-            return try reading.finish(at: member)
+            try directory.fileSystem.rename(path + Self.draftSuffix, to: directory.path(of: stored, at: member))
+            return try reading.finish(as: stored, at: member)
         }
         guard copy.checksum == checksum else { throw .misread(copy.name) }
         return copy

@@ -5,14 +5,12 @@ import Storage
 /// Reads the file of a segment in a backup, one chunk at a time, and checks each record.
 struct SegmentReading: Sendable {
     private let file: any StorageFile
-    private let segment: SealedSegment
     private var check: SegmentCheck
     private var offset = 0
     private var checksum: UInt64 = 0
 
     init(_ file: any StorageFile, of segment: SealedSegment) {
         self.file = file
-        self.segment = segment
         check = SegmentCheck(of: segment)
     }
 
@@ -32,10 +30,11 @@ struct SegmentReading: Sendable {
         }
     }
 
-    /// Reads the rest, and returns a description of the file.
-    consuming func finish(at member: NodeID) throws(StorageFailure) -> BackupFile {
+    /// Reads the rest, and returns a description of the file, which has to be the segment or its extract.
+    consuming func finish(as segment: SealedSegment, at member: NodeID) throws(StorageFailure) -> BackupFile {
         // One byte more shows whether the file is too long.
         try read(upTo: segment.byteCount + 1)
-        return BackupFile(member: member, segment: segment, checksum: checksum, isIntact: check.isIntact)
+        let isIntact = check.intactByteCount == segment.byteCount
+        return BackupFile(member: member, segment: segment, checksum: checksum, isIntact: isIntact)
     }
 }

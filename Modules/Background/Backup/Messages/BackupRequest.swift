@@ -47,6 +47,8 @@ public struct BackupRequest: Equatable, Sendable {
     package var readsRegisters = false
     /// The same for the objects of groups, which an earlier release would restore as keys.
     package var knowsGroups: Bool = false
+    /// If a read asks for an `ExtractPiece` in place of a chunk, the offset of that in the extract.
+    var extractOffset: Int?
 
     /// Creates a request.
     public init(_ operation: Operation, to member: NodeID) {
@@ -79,6 +81,7 @@ extension BackupRequest {
     private static let heldCountTag = ExtensionTag(rawValue: 1)
     private static let readsRegistersTag = ExtensionTag(rawValue: 2)
     private static let knowsGroupsTag: ExtensionTag = ExtensionTag(rawValue: 3)
+    private static let extractOffsetTag: ExtensionTag = ExtensionTag(rawValue: 4)
 
     /// Writes the request. The module's page has the layout.
     public func encode(into buffer: inout ByteBuffer) {
@@ -110,6 +113,7 @@ extension BackupRequest {
         if heldCount > 0 { buffer.writeExtension(Self.heldCountTag) { $0.writeVarint(UInt64(heldCount)) } }
         if readsRegisters { buffer.writeExtension(Self.readsRegistersTag) { _ in } }
         if knowsGroups { buffer.writeExtension(Self.knowsGroupsTag) { _ in } }
+        if let extractOffset { buffer.writeExtension(Self.extractOffsetTag) { $0.writeVarint(UInt64(extractOffset)) } }
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
@@ -139,13 +143,18 @@ extension BackupRequest {
         case nil: throw .invalid("backup request")
         }
         var (count, readsRegisters, knowsGroups) = (0, false, false)
+        var extractOffset: Int?
         try buffer.decodeExtensions("backup request") { (tag, field) throws(DecodingFailure) in
             if tag == Self.readsRegistersTag { readsRegisters = true }
             if tag == Self.knowsGroupsTag { knowsGroups = true }
+            if tag == Self.extractOffsetTag {
+                extractOffset = try field.decodeCount(limit: SealedSegment.byteLimit, "offset in the extract")
+            }
             guard tag == Self.heldCountTag else { return }
             count = try field.decodeCount(limit: HandoffLimits.batchEntries, "count of held entries")
         }
         (heldCount, self.readsRegisters, self.knowsGroups) = (count, readsRegisters, knowsGroups)
+        self.extractOffset = extractOffset
     }
 
     private static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {

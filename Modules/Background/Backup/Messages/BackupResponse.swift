@@ -37,6 +37,7 @@ extension BackupResponse {
     private static let reasonByteLimit = 16 << 10
     private static let registersTag = ExtensionTag(rawValue: 1)
     private static let groupsTag: ExtensionTag = ExtensionTag(rawValue: 2)
+    private static let extractsTag: ExtensionTag = ExtensionTag(rawValue: 3)
 
     private enum Tag: UInt8 {
         case cluster = 1
@@ -54,6 +55,7 @@ extension BackupResponse {
             snapshot.encode(into: &buffer)
             if snapshot.hasRegisters { buffer.writeExtension(Self.registersTag) { _ in } }
             if snapshot.hasGroups { buffer.writeExtension(Self.groupsTag) { _ in } }
+            if snapshot.offersExtracts { buffer.writeExtension(Self.extractsTag) { _ in } }
         case .bytes(let bytes):
             buffer.writeInteger(Tag.bytes.rawValue)
             buffer.writePrefixed(bytes)
@@ -77,7 +79,7 @@ extension BackupResponse {
         switch Tag(rawValue: try buffer.decodeInteger("backup response")) {
         case .cluster: self = .cluster(try ClusterDescription(decoding: &buffer))
         case .snapshot: self = .snapshot(try StoreSnapshot(decoding: &buffer))
-        case .bytes: self = .bytes(try buffer.decodePrefixed(limit: BackupRequest.chunkByteCount, "chunk"))
+        case .bytes: self = .bytes(try buffer.decodePrefixed(limit: ExtractPiece.byteLimit, "chunk"))
         case .contexts:
             let contexts = try buffer.decodeList(limit: HandoffLimits.batchEntries, "context count") {
                 (buffer: inout ByteBuffer) throws(DecodingFailure) in try CausalContext(decoding: &buffer)
@@ -99,6 +101,7 @@ extension BackupResponse {
             guard case .snapshot(var snapshot) = self else { return }
             if tag == Self.registersTag { snapshot.hasRegisters = true }
             if tag == Self.groupsTag { snapshot.hasGroups = true }
+            if tag == Self.extractsTag { snapshot.offersExtracts = true }
             self = .snapshot(snapshot)
         }
     }

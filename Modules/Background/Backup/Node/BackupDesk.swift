@@ -40,6 +40,7 @@ package struct BackupDesk: Sendable {
         fileprivate let action: BackupRequest.SnapshotAction
         fileprivate let readsRegisters: Bool
         fileprivate let knowsGroups: Bool
+        fileprivate let extractOffset: Int?
 
         /// Whether it reads a chunk, and so is paced together with the node's transfers.
         package var isPaced: Bool { if case .read = action { true } else { false } }
@@ -96,7 +97,8 @@ package struct BackupDesk: Sendable {
         case .snapshot(let id, let action):
             return .useSnapshot(
                 SnapshotUse(
-                    id: id, action: action, readsRegisters: request.readsRegisters, knowsGroups: request.knowsGroups))
+                    id: id, action: action, readsRegisters: request.readsRegisters, knowsGroups: request.knowsGroups,
+                    extractOffset: request.extractOffset))
         case .contexts(let keys):
             return .readContexts(keys, in: tokenSpace)
         case .merge(let entries, let generation):
@@ -109,11 +111,15 @@ package struct BackupDesk: Sendable {
 
     /// Carries out ``Step/useSnapshot(_:)``.
     package func useSnapshot(_ use: SnapshotUse, at now: Instant) -> Step {
+        if case .read(let segment, let offset) = use.action, let extractOffset = use.extractOffset {
+            let start = SegmentExtractor.Position(inSegment: offset, inExtract: extractOffset)
+            return .respond(.bytes(snapshots.extract(segment, from: start, of: use.id, at: now).encoded))
+        }
         let response: BackupResponse = snapshots.perform(use.action, on: use.id, at: now)
-        guard case .snapshot(let snapshot) = response,
-            snapshot.hasRegisters && !use.readsRegisters || snapshot.hasGroups && !use.knowsGroups
-        else {
-            return .respond(response)
+        guard case .snapshot(var snapshot) = response else { return .respond(response) }
+        guard snapshot.hasRegisters && !use.readsRegisters || snapshot.hasGroups && !use.knowsGroups else {
+            snapshot.offersExtracts = snapshot.hasGroups
+            return .respond(.snapshot(snapshot))
         }
         _ = snapshots.perform(.release, on: use.id, at: now)
         let feature: String = snapshot.hasGroups ? "groups" : "atomic operations"

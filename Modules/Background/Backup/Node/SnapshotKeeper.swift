@@ -62,6 +62,26 @@ public final class SnapshotKeeper: Sendable {
         }
     }
 
+    /// Reads chunks of a segment until a batch is complete, and returns their extract. It declines on any failure: the
+    /// ordinary read that follows reports it.
+    func extract(
+        _ number: UInt32, from start: SegmentExtractor.Position, of id: UInt64, at now: Instant
+    ) -> ExtractPiece {
+        guard let (slot, segments) = renew(id, until: now.advanced(by: Self.timeout)),
+            let segment = segments.first(where: { $0.number == number })
+        else { return .declined }
+        var extractor = SegmentExtractor(of: segment, from: start)
+        let end = min(segment.byteCount, start.inSegment + ExtractPiece.coverageLimit)
+        for offset in stride(from: start.inSegment, to: end, by: BackupRequest.chunkByteCount) {
+            guard case .bytes(let chunk) = read(segment, at: offset, in: slot), let bytes = extractor.append(chunk),
+                bytes.readableBytes + ByteBuffer.varintByteLimit <= ExtractPiece.byteLimit
+            else { break }
+            let covered = extractor.position.inSegment - start.inSegment
+            if covered > 0 { return ExtractPiece(coveredByteCount: covered, bytes: bytes) }
+        }
+        return .declined
+    }
+
     /// Removes the snapshots whose timeout has passed. If the disk is nearly full, it also removes those that keep
     /// compacted segments, because writes matter more than a backup.
     public func expire(at now: Instant) {
