@@ -2,6 +2,7 @@ import AntiEntropy
 import Backup
 import Causality
 import Coordinator
+import Hashing
 import Histories
 import NodeCore
 import Reaping
@@ -27,12 +28,17 @@ final class BackupDrill {
         case unknown
     }
 
+    private static let page: ByteBuffer = ByteBuffer(string: "the rows of a page")
+
+    /// Whether pages of groups are written between the keys.
+    private let hasPages: Bool
     private var generator: SeededGenerator
     private var cluster: ScriptedCluster
     private var keys: [KeyState] = []
     private var world: World { cluster.world }
 
     init(seed: UInt64, tracer: ((String) -> Void)? = nil) {
+        hasPages = !seed.isMultiple(of: 3)
         generator = SeededGenerator(seed: seed ^ 0xbac_0b5)
         cluster = Self.makeCluster(id: 1, using: &generator)
         cluster.world.trace.printer = tracer
@@ -74,10 +80,22 @@ final class BackupDrill {
 
     private func write(_ key: Int, _ content: Sibling.Content) -> KeyState {
         let put = PutRequest(key: Self.name(of: key), content: content, options: RequestOptions(sloppy: false))
-        guard !world.running.isEmpty,
-            case .written = cluster.ask(.put(put), of: world.running[draw(below: world.running.count)])
-        else { return .unknown }
+        guard !world.running.isEmpty else { return .unknown }
+        let host = world.running[draw(below: world.running.count)]
+        if hasPages { submitPages(beside: put.key, to: host) }
+        guard case .written = cluster.ask(.put(put), of: host) else { return .unknown }
         return content == .tombstone ? .deleted : .written
+    }
+
+    /// Begins to write pages to the owners of a key, so that its next write shares their batches.
+    private func submitPages(beside key: ByteBuffer, to host: Int) {
+        for _ in 0..<2 {
+            var name = ClosedKeys.start(of: .page, at: UInt16(world.ring.tokenSpace.token(of: key).value >> 48))
+            name.writeInteger(generator.next())
+            let put = PutRequest(
+                key: name, content: .value(Self.page, contentType: ""), options: RequestOptions(sloppy: false))
+            _ = cluster.submit(.put(put), to: host)
+        }
     }
 
     private func add(_ count: Int) {
@@ -155,9 +173,16 @@ final class BackupDrill {
     }
 
     private func backUp() throws -> (BackupManifest, [TransferEntry]) {
-        let directory = try BackupDirectory(at: "backup", on: VirtualFileSystem(), creating: true)
+        let disk = VirtualFileSystem()
+        let directory = try BackupDirectory(at: "backup", on: disk, creating: true)
         let before = keys
         let manifest = try insist { try $0.backUp(into: directory) }
+        for file in manifest.members.flatMap(\.files) where file.isIntact {
+            let bytes = try disk.openFile("backup/segments/" + file.name).read(file.segment.byteCount, at: 0)
+            guard bytes.readableBytesView.firstRange(of: Self.page.readableBytesView) == nil else {
+                throw Violation(.backupsKeepWrites, "the file \(file.name) of the backup has a page")
+            }
+        }
         var reader = try BackupReader(manifest, in: directory, damaged: [])
         var entries: [TransferEntry] = []
         while let batch = try reader.nextBatch() { entries += batch }
