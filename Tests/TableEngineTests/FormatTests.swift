@@ -47,7 +47,7 @@ import Testing
     }
 
     @Test func `rows have these bytes, in these groups`() throws {
-        shop.tables.countAttempts(false, at: 0)
+        shop.tables.planes[0].capabilities.countsAttempts = false
         shop.write([put("p=a c=red t=1900000000")])
         shop.failing = [.resolve, .fence]
         shop.write([put("p=b")], name: .token(content: 7))

@@ -153,7 +153,7 @@ import Testing
 
     @Test func `a coordinator of the earlier release gets a receipt without details`() throws {
         shop.write([put("p=a")], name: first)
-        shop.tables.countAttempts(false, at: 0)
+        shop.tables.planes[0].capabilities.countsAttempts = false
         shop.write([put("p=a")], name: retry)
         let sent = shop.programs[shop.programs.count - 1]
         guard case .done(var output) = shop.tables.run(GroupRequest(program: sent.program), on: sent.group),
@@ -173,7 +173,7 @@ import Testing
 
     @Test(arguments: [0, 1], [false, true])
     func `tries count once at nodes that disagree on the capability`(node: Int, isOvertaken: Bool) throws {
-        shop.tables.countAttempts(false, at: 0)
+        shop.tables.planes[0].capabilities.countsAttempts = false
         let changes = [echo(byteCount: 1000)]
         #expect(shop.write(changes, name: isOvertaken ? retry : first, at: node) == "written")
         #expect(shop.write(changes, name: isOvertaken ? first : retry, at: 1 - node) == "repeated")

@@ -11,7 +11,7 @@ import Testing
     var shop: Shop { node.shop }
 
     init() throws {
-        node.plane.shareCommits(true)
+        node.plane.capabilities.sharesCommits = true
         shop.write([put("p=a c=red n=0")])
         try node.perform(.get(["a"]))
     }
@@ -156,7 +156,7 @@ import Testing
 
     @Test(arguments: [true, false])
     func `a line has a limit, and needs the capability`(isSupported: Bool) throws {
-        node.plane.shareCommits(isSupported)
+        node.plane.capabilities.sharesCommits = isSupported
         node.roundLimit = 1
         let request = try add(as: 0)
         let count = isSupported ? WriteLines.lengthLimit + 2 : 3

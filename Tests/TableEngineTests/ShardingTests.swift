@@ -54,7 +54,7 @@ import Testing
 
     @Test func `a member of an earlier release holds up only the first table`() throws {
         let shop = Shop(secondSetting: 2)
-        shop.tables.planes[1].note(shardingRefusal: "upgrade n3")
+        shop.tables.planes[1].capabilities.shardingRefusal = "upgrade n3"
         let withTable = shop.tables.groups
         shop.tables.groups = [:]
         let failure = #expect(throws: TableFailure.self) { try create("u", in: shop) }
@@ -69,7 +69,7 @@ import Testing
 
     @Test(arguments: [4, 64]) func `an unreadable step names the member that needs 64 shards`(count: Int) throws {
         let node = FaultyNode(shards: count)
-        node.plane.note(shardingRefusal: "upgrade n3")
+        node.plane.capabilities.shardingRefusal = "upgrade n3"
         let outcomes = try node.handle([.requested(.write([put("p=a")]), client: 0)], at: .prepare) { _ in
             .refused(.invalid)
         }

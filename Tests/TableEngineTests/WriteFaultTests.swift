@@ -110,7 +110,7 @@ import Testing
 
     @Test(arguments: [false, true]) func `only a resolution that nobody waits for is deferred`(isSupported: Bool) throws
     {
-        node.plane.shareCommits(isSupported)
+        node.plane.capabilities.sharesCommits = isSupported
         try shop.abandonIntent(on: "a", in: 2)
         #expect(try node.perform(.write(pair)) == "written")
         #expect(node.sent(.resolve).map(\.isDeferred) == [false, isSupported])

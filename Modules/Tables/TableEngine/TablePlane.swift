@@ -7,8 +7,6 @@ package enum TableEvent: Sendable {
     /// A request has arrived. No other one that is in progress has the number `client`.
     case requested(TableRequest, client: UInt64)
     case answered(GroupOutcome, call: UInt64)
-    /// Whether all members have the capability `countedAttempts`. A new plane assumes so.
-    case attemptsAreCounted(Bool)
     /// The `GroupUpkeep` wants a group visited.
     case visitIsDue(TableGroup)
 }
@@ -46,14 +44,11 @@ package final class TablePlane: StateMachine {
 
     package var nextDeadline: Instant? { calls.nextDeadline }
 
-    /// Sets whether all members read steps with a limit on their output.
-    package func limitOutputs(_ isSupported: Bool) { calls.outputs.isEnforced = isSupported }
-
-    /// Sets why not all members can use another number of shards than 64, or `nil` if they can.
-    package func note(shardingRefusal: String?) { calls.shardingRefusal = shardingRefusal }
-
-    /// Sets whether all members have the capability `sharedCommits`.
-    package func shareCommits(_ isSupported: Bool) { calls.sharesCommits = isSupported }
+    /// The driver keeps this up to date with the membership.
+    package var capabilities: TableCapabilities {
+        get { calls.capabilities }
+        set { calls.capabilities = newValue }
+    }
 
     /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
     package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }
@@ -64,7 +59,6 @@ package final class TablePlane: StateMachine {
         case .requested(let request, let client):
             serve(request) { [calls] in calls.effects.append(.reply($0, client: client)) }
         case .answered(let outcome, let call): calls.receive(outcome, of: call)
-        case .attemptsAreCounted(let areCounted): calls.countsAttempts = areCounted
         case .visitIsDue(let group): visits.visit(group) { [calls] in calls.effects.append(.endVisit(group, $0)) }
         }
         pass(into: &effects)

@@ -90,13 +90,13 @@ final class TableDriver: @unchecked Sendable {
     // MARK: - On the event loop
 
     private func adopt(_ view: ClusterView) {
-        plane.limitOutputs(Capabilities.countedAttempts.refusal(by: view.ring.members) == nil)
-        plane.shareCommits(Capabilities.sharedCommits.refusal(by: view.ring.members) == nil)
         refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
         draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
-        plane.note(shardingRefusal: Capabilities.tableShards.refusal(by: view.ring.members))
         let areCounted = Capabilities.countedAttempts.refusal(by: view.ring.members) == nil
-        plane.receive(.attemptsAreCounted(areCounted), at: Clock.now(), into: &effects)
+        plane.capabilities.countsAttempts = areCounted
+        plane.capabilities.limitsOutputs = areCounted
+        plane.capabilities.sharesCommits = Capabilities.sharedCommits.refusal(by: view.ring.members) == nil
+        plane.capabilities.shardingRefusal = Capabilities.tableShards.refusal(by: view.ring.members)
     }
 
     private func takeTurn() {

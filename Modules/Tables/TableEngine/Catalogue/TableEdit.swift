@@ -15,7 +15,7 @@ struct TableEdit {
         then next: @escaping Completion<TableAnswer>
     ) {
         (self.name, self.change, self.catalogue, completion) = (name, change, catalogue, next)
-        self.request = request?.scoped(to: .catalogue, if: catalogue.calls.countsAttempts)
+        self.request = request?.scoped(to: .catalogue, if: catalogue.calls.capabilities.countsAttempts)
         deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
     }
 
@@ -37,7 +37,7 @@ struct TableEdit {
     private func create(_ table: Table, at version: Int) {
         var proposal = table
         proposal.schema.sharding = Sharding(count: catalogue.calls.limits.shardCount)
-        guard let refusal = catalogue.calls.shardingRefusal, proposal.schema.sharding != .standard else {
+        guard let refusal = catalogue.calls.capabilities.shardingRefusal, proposal.schema.sharding != .standard else {
             return replace(nil, by: proposal)
         }
         // That member may run the catalogue, and does not know `FindSharding`.

@@ -58,10 +58,7 @@ final class Calls {
     var effects: [TableEffect] = []
     /// The latest version of the catalogue that any group has told.
     var latestVersion: Int = 0
-    var countsAttempts: Bool = true
-    var sharesCommits: Bool = false
-    /// Why not all members can use another sharding than the standard one.
-    var shardingRefusal: String?
+    var capabilities: TableCapabilities = TableCapabilities()
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.
@@ -84,7 +81,7 @@ final class Calls {
         then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
-        if let room, outputs.isEnforced { program.pack(TableInterpreter.limitMark, room.byteCount) }
+        if let room, capabilities.limitsOutputs { program.pack(TableInterpreter.limitMark, room.byteCount) }
         program.pack(Own.kind.rawValue, version, step)
         lastCall += 1
         steps[lastCall] = { [unowned self] outcome in
@@ -94,7 +91,7 @@ final class Calls {
         }
         var request: GroupRequest = GroupRequest(
             program: program, isRead: Own.isRead, patience: Own.kind == .prepare ? limits.patience : .zero)
-        request.isDeferred = isDeferred && sharesCommits
+        request.isDeferred = isDeferred && capabilities.sharesCommits
         effects.append(.perform(request, group: group.name, call: lastCall))
     }
 
@@ -130,9 +127,9 @@ final class Calls {
 
     /// Adds the way out to the failure of a runner of release 0.5, which only says that it cannot read something.
     private func explain(_ failure: GroupFailure) -> GroupFailure {
-        guard failure.kind == .invalid, limits.shardCount != Sharding.standard.count, let shardingRefusal else {
-            return failure
-        }
+        guard failure.kind == .invalid, limits.shardCount != Sharding.standard.count,
+            let shardingRefusal = capabilities.shardingRefusal
+        else { return failure }
         return GroupFailure(
             .invalid, "\(failure.reason). This node has --table-shards \(limits.shardCount). \(shardingRefusal)")
     }

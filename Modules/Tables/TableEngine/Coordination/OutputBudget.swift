@@ -44,8 +44,6 @@ final class OutputBudget {
 
     /// The size of the replies that have left the plane, and that their clients have not read.
     var unreadBytes: Int = 0
-    /// Whether all members know the limit of a step. Until then, outputs are only counted.
-    var isEnforced: Bool = false
     private(set) var nextDeadline: Instant?
     /// Until when large items are likely, because a step has just had to wait.
     private(set) var waryUntil: Instant = .zero

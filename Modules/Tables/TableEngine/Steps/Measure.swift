@@ -26,7 +26,7 @@ struct Measure: Step {
 
     /// Measures a shard, and also the receipts of the first space if all members can.
     func send(to shard: Int, by calls: Calls, then next: @escaping Completion<[TableSize]>) {
-        guard calls.countsAttempts else { return calls.send(self, to: .shard(shard), then: next) }
+        guard calls.capabilities.countsAttempts else { return calls.send(self, to: .shard(shard), then: next) }
         calls.send(MeasureWithReceipts(items: self), to: .shard(shard)) { next($0.map(\.sizes)) }
     }
 }

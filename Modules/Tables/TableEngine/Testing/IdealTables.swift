@@ -39,11 +39,6 @@ package final class IdealTables {
         return outcome
     }
 
-    /// Tells a node whether all members count attempts.
-    func countAttempts(_ areCounted: Bool, at node: Int) {
-        _ = handle(.attemptsAreCounted(areCounted), by: planes[node])
-    }
-
     /// Lets some time pass, and then visits each group.
     package func wait(_ duration: Duration) {
         now = now.advanced(by: duration)

@@ -73,9 +73,6 @@ final class TableNodes {
     func send(_ request: TableRequest, to chosen: Int? = nil, then next: @escaping (TableOutcome) -> Void) {
         guard let node = chosen ?? cluster.tableNodes.randomElement(using: &generator) else { return }
         let loop = request.suitsAnyPlane && chosen == nil ? Int(generator.below(loopCount)) : 0
-        if isUpgrading {
-            deliver(.attemptsAreCounted(generator.chance(1, in: 2)), to: node, loop: loop, life: cluster.life(of: node))
-        }
         requests.append((node, cluster.life(of: node), next))
         deliver(
             .requested(request, client: UInt64(requests.count - 1)), to: node, loop: loop, life: cluster.life(of: node))
@@ -117,8 +114,9 @@ final class TableNodes {
         guard cluster.life(of: node) == life else { return }
         if planes[node]?.life != life { planes[node] = (life, makePlanes().map { (plane: $0, timer: nil) }) }
         guard let (plane, timer) = planes[node]?.loops[loop] else { return }
-        plane.limitOutputs(true)
-        plane.shareCommits(!isUpgrading || generator.chance(1, in: 2))
+        if isUpgrading, case .requested? = event { plane.capabilities.countsAttempts = generator.chance(1, in: 2) }
+        plane.capabilities.limitsOutputs = true
+        plane.capabilities.sharesCommits = !isUpgrading || generator.chance(1, in: 2)
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }
