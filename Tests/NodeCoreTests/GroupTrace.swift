@@ -113,9 +113,7 @@ final class GroupTrace: StoredTrace {
                 lines.append(("\(own) → \(Self.names[Int(caller.node.low)])", Self.name(of: answer.kind)))
                 tell(Int(caller.node.low), .answered(answer, by: Self.id(node)))
             case .run(var batch):
-                if case .tables(.shard) = GroupKind(name: batch.group) {
-                    batch.limits.headBytes = TableLimits.headBytes
-                }
+                if let headBytes = GroupKind(name: batch.group)?.headBytes { batch.limits.headBytes = headBytes }
                 tell(node, .ran(run(batch, at: own)))
             case .store(.readHead, let group, let call, _):
                 lines.append((own, "reads the head of \(String(buffer: group))"))

@@ -24,6 +24,10 @@ package enum GroupKind: Hashable, Sendable {
         }
     }
 
+    /// The changes that the group keeps in its head, or `nil` for the usual size. A shard keeps fewer, because each
+    /// swap logs them again, and most of its batches have only one write.
+    package var headBytes: Int? { if case .tables(.shard) = self { 4 << 10 } else { nil } }
+
     /// Whether a program can be a slow script, for which no other group should wait.
     package var runsScripts: Bool { if case .database = self { true } else { false } }
 

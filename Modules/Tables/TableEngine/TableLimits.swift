@@ -8,8 +8,6 @@ package struct TableLimits: Sendable {
     static let pageBytes: Int = 1 << 20
     /// The entries that a write may send to one shard. Its home has to resolve as many in one step.
     static let entryBytes: Int = 24 << 20
-    /// The changes that a shard keeps in its head. Each swap logs them again, and most batches have only one write.
-    package static let headBytes: Int = 4 << 10
 
     package static let shardCounts: ClosedRange<Int> = 1...Sharding.widest.count
 

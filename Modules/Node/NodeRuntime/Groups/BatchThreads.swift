@@ -7,7 +7,6 @@ import Ring
 import RowGroups
 import StateMachines
 import Storage
-import TableEngine
 
 /// Runs the batches of groups on the ``ProgramThreads``.
 ///
@@ -49,7 +48,7 @@ struct BatchThreads: Sendable {
         var batch = given
         batch.limits.messageBytes = GroupLimits.messageBytes
         if case .database = kind { limits.widen(&batch.limits) }
-        if case .tables(.shard) = kind { batch.limits.headBytes = TableLimits.headBytes }
+        if let headBytes = kind?.headBytes { batch.limits.headBytes = headBytes }
         return batch.perform { [storage, driver] (program, rows) throws(GroupFailure) in
             defer {
                 if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: group) }
