@@ -91,12 +91,13 @@ import VirtualDisk
         #expect(try directory.values() == values)
     }
 
-    @Test func `a segment with only a page and its hint leaves its header`() throws {
+    @Test func `a segment with only a page, its kept copy and its hint leaves its header`() throws {
         _ = try backUp(into: directory)
         let (key, value) = page(3)
         let hint = HintRecord.engineKey(recipient: member.id, key: key)
         var batch = WriteBatch()
         batch.put(.objects, token: 1, key: key, value: value, hash: 0)
+        batch.put(.meta, token: 256, key: key, value: value, hash: 0)
         batch.put(.hints, token: 1, key: hint, value: ByteBuffer(), hash: 0)
         try member.engine.append(batch, durability: .sync)
         let copy = try backUp(into: directory).copy

@@ -59,10 +59,8 @@ package struct SegmentExtractor: Sendable {
 
     private static func belongsToGroup(_ item: SegmentImage.Item) -> Bool {
         var key = item.key
-        switch item.head.space {
-        case .objects: return ClosedKeys.contains(key)
-        case .hints: return key.readSlice(length: NodeID.byteCount) != nil && ClosedKeys.contains(key)
-        case .meta, .quarantine: return false
-        }
+        // The key of a hint begins with its recipient.
+        if item.head.space == .hints { _ = key.readSlice(length: NodeID.byteCount) }
+        return ClosedKeys.contains(key)
     }
 }
