@@ -526,6 +526,22 @@
     case lossKeepsIndexes
     /// A deleted table stays until each of its rows is removed.
     case damageBlocksDeletion
+    /// A snapshot counts although a group has changed between its pin and its confirmation.
+    case snapshotIsNotConfirmed
+    /// A snapshot confirms a group before all others are pinned.
+    case groupIsConfirmedEarly
+    /// A group that is empty at its pin and at its confirmation counts as unchanged.
+    case absentHeadIsConfirmed
+    /// An intent in a snapshot is settled by the live record.
+    case liveRecordSettlesIntent
+    /// A snapshot has the old row in place of a committed intent.
+    case snapshotIgnoresIntents
+    /// A snapshot applies an intent whose record is pending.
+    case pendingIntentIsSettled
+    /// The changes between snapshots leave out a shard with the same pin, although it has intents.
+    case unchangedShardIsSkipped
+    /// They leave out the items that had an intent only in the earlier snapshot.
+    case earlierIntentIsForgotten
     /// A transaction of a database runs although a watched key has changed.
     case execIgnoresWatch
     /// A database that follows a Redis applies a repeated command again.

@@ -7,7 +7,7 @@ package final class IdealTables {
     /// The time at the start, in milliseconds since 1970.
     package var epoch: UInt64 = 1_800_000_000_000
     /// Never iterated.
-    var groups: [ByteBuffer: IdealGroup] = [:]
+    package var groups: [ByteBuffer: IdealGroup] = [:]
     /// The limits within which new groups store their pages, if they do.
     var storage: GroupLimits?
     /// Sees each program, and may return an outcome in place of its run.
