@@ -223,7 +223,8 @@ let package = Package(
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         module(
             "Snapshots", in: "Archiving",
-            ["PlantedBugs", "StateMachines", "Causality", "RowGroups", "TableEngine", "TableItems"]),
+            ["PlantedBugs", "StateMachines", "VirtualTime", "Causality", "RowGroups", "TableEngine", "TableItems"]),
+        tests("Snapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems"]),
         module(
             "Archive", in: "Archiving",
             [
@@ -339,7 +340,10 @@ let package = Package(
             excluding: ["Cases"]),
         module(
             "GroupKinds", in: "Node",
-            ["StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "RedisCommands"]),
+            [
+                "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "Snapshots",
+                "RedisCommands",
+            ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module(

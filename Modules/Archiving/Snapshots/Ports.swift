@@ -4,8 +4,8 @@ import StateMachines
 
 /// The time and the random numbers that a driver gives to long jobs.
 ///
-/// This holds for all *ports*: a job uses them on one thread, and each completion runs on that thread, after its call has
-/// returned. It runs exactly once, unless the driver stops.
+/// This holds for all *ports*: a job uses them on one thread, and each completion runs on that thread, after its call
+/// has returned. It runs exactly once, unless the driver stops.
 package protocol Scheduler: AnyObject {
     var now: Instant { get }
     var time: CommonTime { get }

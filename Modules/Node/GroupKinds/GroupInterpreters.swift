@@ -1,6 +1,7 @@
 import Causality
 import RedisCommands
 import RowGroups
+import Snapshots
 import StateMachines
 import TableEngine
 
@@ -22,6 +23,7 @@ package struct GroupInterpreters {
         throws(GroupFailure) -> ProgramEnd
     {
         if let end = try ScrubProgram.run(program, on: rows) { return end }
+        if let end = try SnapshotProgram.run(program, on: rows) { return end }
         if let end = try SalvageRequest.run(program, on: rows) { return end }
         switch kind {
         case .database: return try DatabaseRun.perform(program, on: rows, at: time, within: databases, scripts: scripts)

@@ -1,0 +1,152 @@
+import PlantedBugs
+import RowGroups
+import StateMachines
+import TableEngine
+import TableItems
+
+/// Reads the settled rows of a snapshot, in bounded batches. It has no state, so each call can be repeated.
+package struct SnapshotReader {
+    struct SettledItems {
+        let rows: [ShardItems.Settled]
+        let next: ByteBuffer?
+    }
+
+    private let snapshot: Snapshot
+    private let source: SnapshotSource
+
+    package init(of snapshot: Snapshot, from source: SnapshotSource) {
+        self.snapshot = snapshot
+        self.source = source
+    }
+
+    /// Reads the definitions of all tables, in the order of their names.
+    package func tables(then next: @escaping SnapshotCompletion<[Table]>) {
+        tables(from: ByteBuffer(), after: [], then: next)
+    }
+
+    /// Reads rows of a database's group, or with an earlier snapshot, its changes. The first cursor is empty.
+    package func rows(
+        ofDatabase group: ByteBuffer, since earlier: Snapshot? = nil, from cursor: ByteBuffer,
+        then next: @escaping SnapshotCompletion<SnapshotRows>
+    ) {
+        read(source.databaseRows, of: group, since: earlier, from: cursor, then: next)
+    }
+
+    /// Reads items of one of the snapshot's tables, from one shard. The first cursor is empty.
+    package func rows(of table: Table, from cursor: ByteBuffer, then next: @escaping SnapshotCompletion<SnapshotRows>) {
+        let place = ItemCursor(cursor, in: table.schema)
+        items(of: [table.schema.id], since: nil, at: (place.shard, place.row)) { result in
+            guard let read = result.value(else: next) else { return }
+            let rows = read.rows.filter { $0.item != nil }.map { ChangedRow(key: $0.key, value: $0.item) }
+            next(.success(SnapshotRows(rows: rows, next: place.key(goingOnAt: read.next))))
+        }
+    }
+
+    /// Reads changes of the tables with some IDs, which both snapshots must have. The first cursor is `nil`.
+    ///
+    /// A change can repeat the value that its key had, or remove a key that had none.
+    package func changes(
+        ofTables ids: [UInt64], since earlier: Snapshot, from cursor: TableChanges.Cursor?,
+        then next: @escaping SnapshotCompletion<TableChanges>
+    ) {
+        guard ids.isEmpty || pins(of: TableGroup.catalogue.name, since: earlier, else: next) != nil else { return }
+        let places: [TableChanges.Cursor.Place] = ids.isEmpty ? [] : cursor?.places ?? firstPlaces(since: earlier)
+        source.gather(Array(places.prefix(source.limits.shardsInFlight))) { place, done in
+            items(of: ids, since: earlier, at: place, then: done)
+        } then: { (result: Result<[SettledItems], SnapshotFailure>) in
+            next(result.map { TableChanges($0, of: places) })
+        }
+    }
+
+    /// An item with an intent changes without its shard, if its record commits in another.
+    private func firstPlaces(since earlier: Snapshot) -> [TableChanges.Cursor.Place] {
+        let names = (0..<(snapshot.shardCount ?? 0)).map { TableGroup.shard($0).name }
+        let own = names.map { snapshot.pin(of: $0) }
+        let old = names.map { earlier.pin(of: $0) }
+        let readsIntents = own != old && !PlantedBug.unchangedShardIsSkipped.isPlanted
+        let shards = own.indices.filter { shard in
+            guard let pin = own[shard], pin == old[shard] else { return true }
+            return readsIntents && pin.hasIntents
+        }
+        return shards.map { (shard: $0, start: ByteBuffer()) }
+    }
+
+    private func tables(from cursor: ByteBuffer, after found: [Table], then next: @escaping SnapshotCompletion<[Table]>)
+    {
+        let group = TableGroup.catalogue.name
+        read([PinnedTables.catalogueKeys], of: group, since: nil, from: cursor) { result in
+            guard let batch = result.value(else: next) else { return }
+            var all = found
+            do throws(GroupFailure) {
+                for row in batch.rows.compactMap(\.value) {
+                    if let table = try PinnedTables.definition(in: row) { all.append(table) }
+                }
+            } catch {
+                return next(.failure(SnapshotFailure(error, in: group)))
+            }
+            if let rest = batch.next { tables(from: rest, after: all, then: next) } else { next(.success(all)) }
+        }
+    }
+
+    private func read(
+        _ ranges: [KeyRange], of group: ByteBuffer, since earlier: Snapshot?, from cursor: ByteBuffer,
+        then next: @escaping SnapshotCompletion<SnapshotRows>
+    ) {
+        guard let (own, old) = pins(of: group, since: earlier, else: next) else { return }
+        guard own != old else { return source.complete(with: .success(SnapshotRows(rows: [], next: nil)), next) }
+        ReadRows(ranges: ranges, pin: own, earlier: old, start: cursor, byteLimit: source.limits.batchBytes)
+            .send(to: group, through: source.groups, then: next)
+    }
+
+    private func items(
+        of tables: [UInt64], since earlier: Snapshot?, at place: TableChanges.Cursor.Place,
+        then next: @escaping SnapshotCompletion<SettledItems>
+    ) {
+        let group = TableGroup.shard(place.shard).name
+        guard let (own, old) = pins(of: group, since: earlier, else: next) else { return }
+        ShardRead(tables: tables, in: own, since: old, from: place.start, byteLimit: source.limits.batchBytes)
+            .send(to: group, through: source.groups) { result in
+                if let found = result.value(else: next) { settle(found, of: group, then: next) }
+            }
+    }
+
+    private func settle(
+        _ found: ShardItems, of group: ByteBuffer, then next: @escaping SnapshotCompletion<SettledItems>
+    ) {
+        source.gather(found.attempts, each: readRecords) { result in
+            guard let committed = result.value(else: next) else { return }
+            do throws(GroupFailure) {
+                let rows = try found.settled(committed: Set(committed.joined()))
+                next(.success(SettledItems(rows: rows, next: found.next)))
+            } catch {
+                next(.failure(SnapshotFailure(error, in: group)))
+            }
+        }
+    }
+
+    private func readRecords(of attempts: (home: Int, ids: [UInt64]), then next: @escaping SnapshotCompletion<[UInt64]>)
+    {
+        let home = TableGroup.shard(attempts.home).name
+        guard let pin = pins(of: home, since: nil, else: next)?.own else { return }
+        ReadRecords(attempts: attempts.ids, pin: pin).send(to: home, through: source.groups, then: next)
+    }
+
+    /// Returns a group's pins in both snapshots, or reports that one is missing.
+    private func pins<Value>(
+        of group: ByteBuffer, since earlier: Snapshot?, else next: @escaping SnapshotCompletion<Value>
+    ) -> (own: UInt64, old: UInt64?)? {
+        let old = earlier?.pin(of: group)
+        if let own = snapshot.pin(of: group), earlier == nil || old != nil { return (own.id, old?.id) }
+        let failure = SnapshotFailure(kind: .lostPin, group: group, reason: "the snapshot has left it out")
+        source.complete(with: .failure(failure), next)
+        return nil
+    }
+}
+
+extension Result where Failure == SnapshotFailure {
+    /// Returns the value, or passes the failure on.
+    fileprivate func value<Other>(else next: SnapshotCompletion<Other>) -> Success? {
+        if case .failure(let failure) = self { next(.failure(failure)) }
+        return try? get()
+    }
+}
