@@ -2,7 +2,7 @@ import CSystemZlib
 import StateMachines
 
 /// Compression with zlib, for data whose length is known in advance.
-enum Deflate {
+package enum Deflate {
     /// zlib's fastest level, which yields a third of the size in a quarter of level 6's time.
     private static let level: Int32 = 1
     /// The maximum size of a block without compression.
@@ -19,7 +19,7 @@ enum Deflate {
 
     /// Writes the raw DEFLATE compression of at most 1 GiB. Bytes that hardly shrink are stored as they are, because
     /// trying to compress them takes longer than to send them.
-    static func compress(_ plain: ByteBuffer, into buffer: inout ByteBuffer) {
+    package static func compress(_ plain: ByteBuffer, into buffer: inout ByteBuffer) {
         if shrinks(plain) { buffer.writeImmutableBuffer(compress(plain)) } else { store(plain, into: &buffer) }
     }
 
@@ -77,7 +77,7 @@ enum Deflate {
 
     /// Returns the decompressed bytes, or `nil` if `compressed` is not one complete stream of exactly
     /// `byteCount` bytes.
-    static func decompress(_ compressed: ByteBuffer, byteCount: Int) -> ByteBuffer? {
+    package static func decompress(_ compressed: ByteBuffer, byteCount: Int) -> ByteBuffer? {
         var stream = z_stream()
         guard compressed.readableBytes > 0, toystore_inflate_init_raw(&stream) == Z_OK else { return nil }
         defer { inflateEnd(&stream) }

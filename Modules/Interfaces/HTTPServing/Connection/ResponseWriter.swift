@@ -1,5 +1,6 @@
 import ConnectionAdmission
 import NIOCore
+import StateMachines
 
 /// Collects the bytes of a connection's responses, and writes them together.
 ///

@@ -3,6 +3,7 @@ import HTTPServing
 import NIOCore
 public import NodeCore
 import NodeGate
+import StateMachines
 import Synchronization
 
 /// The source of `GET /v1/events`: turns a node's observations into server-sent events for all open streams.

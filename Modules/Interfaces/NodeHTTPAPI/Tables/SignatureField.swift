@@ -2,6 +2,7 @@ import AccessControl
 import HTTPServing
 import NIOHTTP1
 import NodeGate
+import StateMachines
 
 /// The field `Authorization` of a request with AWS's Signature Version 4.
 struct SignatureField {

@@ -60,7 +60,7 @@ package struct Timestamp {
     }
 
     /// The time in an HTTP field, in GMT: `Sat, 22 Nov 2025 18:37:00 GMT` (RFC 9110, section 5.6.7).
-    var httpDate: String {
+    package var httpDate: String {
         let (hour, minute, second) = (secondOfDay / 3600, secondOfDay / 60 % 60, secondOfDay % 60)
         return "\(Self.weekdays[Int(weekday)]), \(padded(day, 2)) \(Self.months[Int(month) - 1]) \(padded(year, 4)) "
             + "\(padded(hour, 2)):\(padded(minute, 2)):\(padded(second, 2)) GMT"
