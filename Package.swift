@@ -229,9 +229,9 @@ let package = Package(
             "Archive", in: "Archiving",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
-                "RowGroups",
-                "TableItems", "TableEngine", "Snapshots", heap,
+                "RowGroups", "TableItems", "TableEngine", "Snapshots", deque,
             ]),
+        tests("Archive", ["StateMachines", "Hashing", "TableItems", "Snapshots"]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
         module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),

@@ -562,6 +562,12 @@
     case latestExpiresFirst
     /// Early expiry goes on until reaping has freed the room.
     case earlyExpiryOutrunsReaping
+    /// The reader of an archive prefers a row of the base to a change of it.
+    case sliceWinsOverChange
+    /// The reader of an archive skips the changes that remove a row.
+    case archivedRemovalIsIgnored
+    /// The reader of an archive uses a base that is still being made.
+    case incompleteBaseCounts
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between
