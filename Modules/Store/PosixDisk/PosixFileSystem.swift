@@ -142,7 +142,9 @@ public final class PosixFileSystem: FileSystem {
     }
 
     /// Returns the failure for an error number, such as "cannot open /data/x: Permission denied (EACCES)".
-    static func failure(_ code: Int32, _ attempt: String, _ path: String, to newPath: String? = nil) -> StorageFailure {
+    package static func failure(
+        _ code: Int32, _ attempt: String, _ path: String, to newPath: String? = nil
+    ) -> StorageFailure {
         switch code {
         case ENOENT: return .notFound(path)
         case EEXIST: return .alreadyExists(newPath ?? path)

@@ -34,10 +34,7 @@ struct StandardConnector: TLSConnector {
     private let context: NIOSSLContext
 
     init(trusting anchors: TrustAnchors) throws {
-        var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.trustRoots = anchors.includesSystem ? .default : .certificates([])
-        configuration.additionalTrustRoots = [.certificates(anchors.certificates)]
-        context = try configuration.context()
+        context = try anchors.clientConfiguration.context()
     }
 
     func connect(on channel: any Channel, to host: String) -> EventLoopFuture<CertifiedKey?> {

@@ -8,7 +8,7 @@ import X509
 
 extension ClusterSecret {
     /// Derives a key for one purpose (HKDF, RFC 5869). The purposes are part of the protocol.
-    func key(for purpose: String, salt: [UInt8] = []) -> SymmetricKey {
+    package func key(for purpose: String, salt: [UInt8] = []) -> SymmetricKey {
         HKDF<SHA256>.deriveKey(
             inputKeyMaterial: SymmetricKey(data: bytes), salt: salt, info: Array("toystore 1 \(purpose)".utf8),
             outputByteCount: 32)

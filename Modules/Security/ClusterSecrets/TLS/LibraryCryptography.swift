@@ -22,17 +22,10 @@ struct LibraryCryptography: Cryptography {
     }
 
     func isValid(_ signature: RequestSignature, of body: ByteBuffer, by text: ByteBuffer) -> Bool {
-        let bodyHash: String = body.withUnsafeReadableBytes { SHA256.hash(data: $0).hexadecimal }
-        let requestHash: String = SHA256.hash(data: Array((signature.canonicalHead + bodyHash).utf8)).hexadecimal
-        let lines: [String] = [
-            RequestSignature.algorithm, signature.time, signature.scope.joined(separator: "/"), requestHash,
-        ]
-        var key: SymmetricKey = SymmetricKey(data: Array("AWS4".utf8) + Array(text.readableBytesView))
-        for part in signature.scope {
-            key = SymmetricKey(data: HMAC<SHA256>.authenticationCode(for: Array(part.utf8), using: key))
-        }
-        return HMAC<SHA256>.isValidAuthenticationCode(
-            signature.code, authenticating: Array(lines.joined(separator: "\n").utf8), using: key)
+        SignedText(
+            canonicalRequest: signature.canonicalHead + SignedText.hash(of: body), time: signature.time,
+            scope: signature.scope, secret: text.readableBytesView
+        ).hasCode(signature.code)
     }
 
     func credentials(

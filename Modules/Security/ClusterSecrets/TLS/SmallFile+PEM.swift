@@ -3,7 +3,7 @@ import NIOSSL
 
 extension SmallFile {
     /// Returns the certificates in a file of PEM: at least one.
-    func certificates() throws(SecretFailure) -> [NIOSSLCertificate] {
+    package func certificates() throws(SecretFailure) -> [NIOSSLCertificate] {
         let count = lines.count { $0.text.starts(with: "-----BEGIN CERTIFICATE".utf8) }
         guard count > 0, let certificates = try? NIOSSLCertificate.fromPEMBytes(plainText), certificates.count == count
         else { throw SecretFailure("\(path) does not have complete certificates in PEM") }

@@ -4,7 +4,7 @@ import NIOSSL
 import SwiftASN1
 
 /// The authorities at which a client's verification of a chain ends.
-struct TrustAnchors {
+package struct TrustAnchors {
     /// What `openssl x509 -addtrust serverAuth` appends to a certificate: a list of trusted uses, with that one.
     private static let trustForServers: [UInt8] = [
         0x30, 0x0C, 0x30, 0x0A, 0x06, 0x08, 0x2B, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01,
@@ -15,7 +15,7 @@ struct TrustAnchors {
     let includesSystem: Bool
 
     /// Trusts these authorities, also intermediate ones. BoringSSL ends a chain at those only if they are marked so.
-    init(_ authorities: [NIOSSLCertificate], includesSystem: Bool = false) {
+    package init(_ authorities: [NIOSSLCertificate], includesSystem: Bool = false) {
         self.includesSystem = includesSystem
         certificates = authorities.map { authority in
             let marked = try? NIOSSLCertificate.fromPEMBytes(
@@ -28,7 +28,7 @@ struct TrustAnchors {
 
     /// Trusts what other programs do: the file `SSL_CERT_FILE` instead of the system's authorities, and the files in
     /// the directories of `SSL_CERT_DIR` besides them.
-    init(ofSystemWith variables: [String: String]) throws(SecretFailure) {
+    package init(ofSystemWith variables: [String: String]) throws(SecretFailure) {
         let directories: [Substring] = variables["SSL_CERT_DIR"]?.split(separator: ":") ?? []
         // Such a directory may be missing, and may have other files.
         let listed: [NIOSSLCertificate] = directories.flatMap { directory in
@@ -45,6 +45,13 @@ struct TrustAnchors {
         } catch {
             throw SecretFailure("SSL_CERT_FILE: \(error)")
         }
+    }
+
+    package var clientConfiguration: TLSConfiguration {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.trustRoots = includesSystem ? .default : .certificates([])
+        configuration.additionalTrustRoots = [.certificates(certificates)]
+        return configuration
     }
 }
 #endif
