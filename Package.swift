@@ -55,6 +55,7 @@ let nioTLS = Target.Dependency.product(name: "NIOTLS", package: "swift-nio")
 let crypto = Target.Dependency.product(name: "Crypto", package: "swift-crypto", condition: withTLS)
 let x509 = Target.Dependency.product(name: "X509", package: "swift-certificates", condition: withTLS)
 let asn1 = Target.Dependency.product(name: "SwiftASN1", package: "swift-asn1", condition: withTLS)
+let httpClient = Target.Dependency.product(name: "AsyncHTTPClient", package: "async-http-client", condition: withTLS)
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 let package = Package(
@@ -86,7 +87,10 @@ let package = Package(
                 Lets toystore-sim and toystore-node plant known bugs, to see whether tests find them. Never for real \
                 data.
                 """),
-        .trait(name: "TLS", description: "Adds TLS, sealed gossip and tokens, for which BoringSSL is compiled twice."),
+        .trait(
+            name: "TLS",
+            description:
+                "Adds TLS, sealed gossip, tokens, S3 and encrypted archives, for which BoringSSL is compiled twice."),
         .trait(name: "ConfigReader", description: "Lets the client read its settings through swift-configuration."),
         .trait(name: "Hummingbird", description: "Fetches Hummingbird, for the product ToystoreHummingbird."),
     ],
@@ -106,6 +110,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-crypto", from: "4.5.2"),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
+        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
     ],
     targets: [
@@ -258,6 +263,13 @@ let package = Package(
         module(
             "ClusterSecrets", in: "Security", ["AccessControl", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
         tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
+        module(
+            "ArchivePlaces", in: "Archiving",
+            [
+                "StateMachines", "Causality", "AccessControl", "Storage", "PosixDisk", "Snapshots", "Archive",
+                "ClusterSecrets", nioCore, nioPosix, nioHTTP1, nioLocks, nioSSL, crypto, httpClient,
+            ]),
+        tests("ArchivePlaces", ["Archive", nioCore, nioPosix, nioHTTP1, nioLocks]),
         module(
             "NodeGate", in: "Interfaces",
             [

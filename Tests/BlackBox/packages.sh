@@ -106,7 +106,8 @@ said=$(with_copy "$root/.build/debug/placement" 2>"$folder/log")
 # -- Versions --
 
 # These belong to traits that are off in the package above, so the copy does not have them.
-manifest=$(grep -vE '\.package\(url: .*/(swift-(configuration|nio-ssl|certificates|crypto|asn1)|hummingbird)"' Package.swift)
+optional='swift-(configuration|nio-ssl|certificates|crypto|asn1)|async-http-client|hummingbird'
+manifest=$(grep -vE "\.package\(url: .*/($optional)\"" Package.swift)
 # Copies of the repositories that the build has fetched; each package that we depend on gets one newer version.
 requirements=$(sed -n 's#^ *\.package(url: "https://github.com/\([^"]*\)", [^"]*"\([0-9]*\)\..*#\1 \2#p' <<<"$manifest")
 declare -A owners=()

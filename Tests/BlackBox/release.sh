@@ -68,7 +68,7 @@ says secure '^ready ' 30
 TOYSTORE_SECRET_FILE=/secret put_and_get "$port" secure
 
 for file in share/man/man1/toystore-put.1 share/zsh/site-functions/_toystore toystore-node@.service container/pre-stop \
-    share/toystore/with-atomic-port \
+    share/toystore/with-atomic-port licences/async-http-client/{LICENSE,NOTICE}.txt \
     licences/swift-{nio-ssl,crypto,certificates,asn1}/{LICENSE,NOTICE}.txt licences/swift-{nio-ssl,crypto}/BoringSSL.txt; do
     [[ -s $jail/$file ]] || fail "the release lacks $file"
 done

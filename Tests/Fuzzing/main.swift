@@ -19,7 +19,7 @@ extension FuzzTarget {
         "http": http, "http-bodies": httpBodies, "contexts": contexts, "cursors": cursors, "records": records,
         "manifests": manifests, "segments": segments, "backups": backups, "imports": imports, "access": access,
         "expressions": expressions, "dynamodb": dynamoDB, "items": items, "steps": tableSteps,
-        "queries": queries, "groups": groups, "databases": databases, "rdb": rdb, "archives": archives,
+        "queries": queries, "groups": groups, "databases": databases, "rdb": rdb, "archives": archives, "s3": s3,
     ]
 
     static let chosen: FuzzTarget? = ProcessInfo.processInfo.environment["FUZZ_TARGET"].map { name in
