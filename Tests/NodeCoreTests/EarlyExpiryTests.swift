@@ -64,6 +64,14 @@ import Testing
         #expect(machine.count == 1)
     }
 
+    @Test mutating func `a standby deletes nothing until its promotion`() {
+        machine.isSuspended = true
+        #expect(choose() == [])
+        machine.isSuspended = false
+        #expect(wait() == [.store(.search(ExpirySearch(partitions: .all(of: 16), from: 9)))])
+        #expect(choose().count == 2)
+    }
+
     @Test mutating func `a key stays if no other holder gives a valid answer`() {
         _ = choose()
         #expect(answer(1, .missing([1])) == [])

@@ -12,6 +12,9 @@ extension Directive {
         static let all = replacement | weight | zone | admitted | safeguard | predecessor
     }
 
+    /// The role is the top byte of the weight, so a release that would serve the clients of a standby cannot read it.
+    private static let roleShift: UInt32 = 24
+
     /// Writes nine bytes: the epoch of the departure, its kind, and the weight of release 0.1 or 0. The registers that
     /// operators have set follow, each with its epoch, and are announced by bits of the kind's byte: the replacement,
     /// the weight, the zone, the safeguard, the predecessor.
@@ -23,7 +26,8 @@ extension Directive {
         if isAdmitted { code |= Flag.admitted }
         if safeguard != Self.noSafeguard { code |= Flag.safeguard }
         if namedPredecessor != Self.noReplacement { code |= Flag.predecessor }
-        buffer.writeMultipleIntegers(epoch, code, earlierWeight ?? 0)
+        let field: UInt32 = UInt32(role.rawValue) << Self.roleShift | (earlierWeight ?? 0)
+        buffer.writeMultipleIntegers(epoch, code, field)
         if code & Flag.replacement != 0 {
             buffer.writeInteger(namedReplacement.epoch)
             buffer.writeNodeID(namedReplacement.value)
@@ -48,7 +52,9 @@ extension Directive {
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         let epoch = try buffer.decodeInteger(as: UInt32.self, "a directive's epoch")
         let code = try buffer.decodeInteger(as: UInt8.self, "a directive's kind")
-        let weight = try buffer.decodeInteger(as: UInt32.self, "a directive's weight")
+        let field = try buffer.decodeInteger(as: UInt32.self, "a directive's weight")
+        let weight: UInt32 = field % (1 << Self.roleShift)
+        guard let role = ClusterRole(rawValue: UInt8(field >> Self.roleShift)) else { throw .invalid("a role") }
         guard let kind = Kind(rawValue: code & ~Flag.all) else { throw .invalid("a directive's kind") }
         guard weight == 0 || (kind != .remove && Member.weightLimits.contains(weight)) else {
             throw .invalid("a directive's weight")
@@ -92,5 +98,6 @@ extension Directive {
             guard namedPredecessor.epoch > 0 else { throw .invalid("a predecessor") }
         }
         isAdmitted = code & Flag.admitted != 0
+        self.role = role
     }
 }

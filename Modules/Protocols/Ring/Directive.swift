@@ -39,6 +39,8 @@ public struct Directive: Hashable, Sendable {
     /// Whether an operator has admitted the member, so that it no longer waits (``MemberState/waiting``). Final, and so
     /// without an epoch.
     public internal(set) var isAdmitted = false
+    /// The role of the whole cluster (``Membership/role``).
+    var role: ClusterRole = .ordinary
 
     static let noReplacement = Register(epoch: 0, value: NodeID.zero)
     static let noWeight = Register(epoch: 0, value: 0 as UInt32)
@@ -177,6 +179,7 @@ extension Directive {
         merged.safeguard = max(safeguard, other.safeguard)
         merged.namedPredecessor = max(namedPredecessor, other.namedPredecessor)
         merged.isAdmitted = isAdmitted || other.isAdmitted
+        merged.role = max(role, other.role)
         return merged
     }
 
@@ -193,8 +196,9 @@ extension Directive {
     /// on the result. It also stays the same for two predecessors under one epoch, on which nothing depends.
     var measure: UInt64 {
         let conflicts = (UInt64(safeguard.epoch) << 10 | safeguard.value.rank) + UInt64(namedPredecessor.epoch)
+        let progress: UInt64 = UInt64(role.rawValue) + (isAdmitted ? 1 : 0)
         return rank + conflicts + namedReplacement.measure(namedReplacement.value.high >> 44)
             + chosenWeight.measure(UInt64(chosenWeight.value)) + chosenZone.measure(chosenZone.value.hash >> 44)
-            + (isAdmitted ? 1 : 0)
+            + progress
     }
 }

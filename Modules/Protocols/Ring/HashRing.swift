@@ -14,6 +14,7 @@ public final class HashRing: Sendable {
     /// The members in the ring (waiting, joining, up or leaving) in the order of their IDs. The index of a member is
     /// its ``MemberIndex``.
     public let members: [Member]
+    package let role: ClusterRole
 
     @usableFromInline let replicaSets: [ReplicaSet]
     /// The division of the tokens into partitions.
@@ -31,6 +32,7 @@ public final class HashRing: Sendable {
     public init(_ membership: Membership, configuration: RingConfiguration, after previous: HashRing? = nil) {
         self.configuration = configuration
         epoch = membership.epoch
+        role = membership.role
         tokenSpace = configuration.tokenSpace
         let members = membership.records.filter { $0.effectiveState.isInRing }
         self.members = members

@@ -17,6 +17,7 @@ extension Membership {
     public mutating func enroll(_ member: Member) -> Bool {
         var record = member
         record.generation = nextGeneration
+        record.directive.role = role
         var next = self
         if record.generation > generation {
             next = Membership(Self.withoutFormerMembers(records, before: record.generation - 1))

@@ -192,11 +192,23 @@ public final class ControlPlane: StateMachine {
         settle(at: now, into: &effects)
     }
 
+    /// Moves the cluster to a later role, which the view shows once it is on disk. It does nothing while the node may
+    /// not know the members, or if one of them could not read the role.
+    package func advance(to role: ClusterRole, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        guard !cluster.startup.awaitsPeers, Capabilities.snapshots.refusal(by: cluster.merged.records) == nil else {
+            return
+        }
+        cluster.durable.advance(to: role)
+        cluster.durable.write(into: &effects)
+        settle(at: now, into: &effects)
+    }
+
     /// What makes room in the store; `nil` unless the node expires values early.
     package var earlyExpiry: HostedExpiry? { background.earlyExpiry }
 
     /// Handles the result of a task of ``earlyExpiry``.
     package func receive(expiry event: EarlyExpiry.Event, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        earlyExpiry?.suspend(view.ring.role == .standby)
         earlyExpiry?.receive(event, at: now, into: &effects)
         settle(at: now, into: &effects)
     }

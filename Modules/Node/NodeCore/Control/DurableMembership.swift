@@ -66,6 +66,10 @@ struct DurableMembership {
         pending.merge(plan.result)
     }
 
+    mutating func advance(to role: ClusterRole) {
+        pending.advance(to: role)
+    }
+
     /// Removes a member, whatever that risks.
     mutating func remove(_ member: NodeID) {
         pending.removeUnconditionally(member)

@@ -57,6 +57,8 @@ package struct EarlyExpiry: StateMachine, Sendable {
     private var outstanding: [TransferTicket: (node: NodeID, request: HandoffRequest)] = [:]
     /// The number of keys that this node has deleted before their expiry.
     package private(set) var count: UInt64 = 0
+    /// Whether it deletes nothing of what it finds, because the cluster is a standby.
+    var isSuspended: Bool = false
 
     /// Creates a machine that begins with its first view. Each node searches from another token.
     init(firstToken: UInt64) {
@@ -82,6 +84,7 @@ package struct EarlyExpiry: StateMachine, Sendable {
         case (.searched(let finding), .searching):
             (cursor, staysShort) = (finding.next, finding.staysShort)
             guard !finding.chosen.isEmpty, let view = placement?.view else { return rest(inVain: staysShort, at: now) }
+            guard !isSuspended else { return rest(inVain: true, at: now) }
             let check: RegisterCheck = RegisterCheck(finding.chosen, view: view)
             for (node, query) in check.questions { send(query.request(under: view.epoch), to: node, into: &effects) }
             phase = .checking(check, until: now.advanced(by: Self.timeout))

@@ -15,6 +15,8 @@ package final class HostedExpiry {
     /// Returns the task for the store, if there is a new one. Call it after each event of the control plane.
     package func takeTask() -> EarlyExpiry.StoreTask? { task.take() }
 
+    func suspend(_ isSuspended: Bool) { machine.isSuspended = isSuspended }
+
     /// Handles an event of the reaper's kind, if it is a view or the end of one of the machine's requests.
     func notify(_ event: TransferEvent, at now: Instant, into effects: inout Effects<ControlEffect>) {
         switch event {

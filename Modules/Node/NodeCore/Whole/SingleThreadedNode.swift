@@ -332,6 +332,14 @@ public final class SingleThreadedNode: StateMachine {
         handleInternalEvents(at: now, into: &effects)
     }
 
+    /// Begins to move the cluster to a later role.
+    package func advance(to role: ClusterRole, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        readClock(at: now)
+        control.advance(to: role, at: now, into: &controlEffects)
+        executeControlEffects(at: now, into: &effects)
+        handleInternalEvents(at: now, into: &effects)
+    }
+
     /// Handles all deadlines up to `now`.
     public func expire(at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
