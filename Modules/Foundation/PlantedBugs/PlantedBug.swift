@@ -544,6 +544,16 @@
     case latestExpiresFirst
     /// Early expiry goes on until reaping has freed the room.
     case earlyExpiryOutrunsReaping
+    /// A group of a standby takes a write for an earlier point than its mark.
+    case lateFollowerPasses
+    /// A standby merges a follower's keys under the current generation, however long ago it has checked their point.
+    case lateMergeIsStampedAnew
+    /// Items and the keys of databases expire in a standby.
+    case standbyExpires
+    /// A standby changes an item before its entries, so that a repetition does not find the old ones.
+    case standbyLeavesEntries
+    /// A standby can be promoted while a point is being applied.
+    case promotionSplitsPoint
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

@@ -86,7 +86,7 @@ struct CopyRun {
             database.isReplaying = true
             return try Following.answer(request, in: database)
         case .install, .replace:
-            // A replacement reads none of the old rows, so that it works in a damaged database.
+            // A replacement needs none of the old rows, so that it works in a damaged database.
             if try request.action == .replace || survey().keyCount == 0 { try install() }
             return try survey()
         }
@@ -108,7 +108,7 @@ struct CopyRun {
 
     private func readRows() throws -> CopyAnswer {
         var (answer, rest, count): (CopyAnswer, KeyRange, Int) = (
-            CopyAnswer(), Section.everything.from(request.cursor), 0
+            CopyAnswer(), StandbyMark.laterRows.from(request.cursor), 0
         )
         while count < Self.rowTarget, answer.bytes.readableBytes < CopyRequest.byteTarget {
             let found: [GroupRows.Row] = try rows.rows(in: rest, limit: 16)
@@ -131,6 +131,7 @@ struct CopyRun {
         }
         // The copy of a database that was following a Redis does not follow it.
         try settings.remove(Following.key)
+        try rows.remove(StandbyMark.key)
     }
 
     private func writeKeys() throws {
@@ -150,7 +151,7 @@ struct CopyRun {
         try rows.select(nil)
         // An export has only keys, so an import keeps `notify-keyspace-events`.
         let events: KeyEvents? = isImport ? try rows.skippingLoss { try database.events() }.value : nil
-        try rows.install(draft: request.copy)
+        try StandbyMark.keep(in: rows) { () throws(GroupFailure) in try rows.install(draft: request.copy) }
         if let events {
             // The first change makes the database forget what it has read.
             try database.change(events: [])

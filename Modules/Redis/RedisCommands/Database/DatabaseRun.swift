@@ -74,7 +74,8 @@ package struct DatabaseRun {
         case .expire:
             return try database.attempt(expire)
         case .clear:
-            try database.access.rows.clear()
+            let rows = database.access.rows
+            try StandbyMark.keep(in: rows) { () throws(GroupFailure) in try rows.clear() }
             return .ok
         }
     }
@@ -126,6 +127,7 @@ package struct DatabaseRun {
     }
 
     private func expire() throws -> Reply {
+        guard try !StandbyMark.suspendsExpiry(in: database.access.rows) else { return .null }
         let now: UInt64 = database.clock.now()
         try database.removeExpiredKeys()
         for key in try watches.timetable.keys(before: now, limit: 256) where database.hasRoomForCleaning {

@@ -233,8 +233,8 @@ package final class RowDatabase {
             try access.rows.rows(in: KeyRange(prefix: access[$0].prefix), limit: Self.flushedWatchLimit)
         }
         try access.spend(kept.count)
-        if try access.rows.count(in: Section.everything) > kept.count {
-            try access.rows.clear()
+        if try access.rows.count(in: StandbyMark.laterRows) > kept.count {
+            try StandbyMark.keep(in: access.rows) { () throws(GroupFailure) in try access.rows.clear() }
             for row in kept { try access.rows.set(row.key, to: row.value) }
         }
         try change(.lastNumber, to: 0)
