@@ -100,6 +100,8 @@ package final class TablePlane: StateMachine {
             Recovery(group: request.group, calls: calls).serve(request.work) {
                 reply($0.map { .recovery($0) }.mapError(\.failure))
             }
+        case .standby(let request):
+            StandbyTables(catalogue: catalogue).serve(request) { reply($0.mapError(\.failure)) }
         case .list:
             calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
         }

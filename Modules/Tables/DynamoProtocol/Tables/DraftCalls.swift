@@ -26,12 +26,7 @@ enum DraftCalls {
 
     private static func install(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         let replaced: String? = try given["ReplacedTableId"]?.text(36...36)
-        let consent: DraftRequest.Consent = { table throws(TableError) in
-            guard TableDescription.uuid(of: table) == replaced else {
-                throw TableError(.inUse, "Table already exists: \(table.schema.name)")
-            }
-            if try TableSettings(of: table).isProtected { throw .validation("The table has deletion protection") }
-        }
+        let consent = DraftRules.consent { TableDescription.uuid(of: $0) == replaced }
         let count: Int = try given.required("ItemCount").integer(0...Int.max)
         return try translate(.install(draft(given), itemCount: count, source: number("Source", given), consent), given)
     }

@@ -35,7 +35,7 @@ extension Parameter {
         return String(buffer: name)
     }
 
-    private func checked(_ name: String) throws(TableError) -> String {
+    func checked(_ name: String) throws(TableError) -> String {
         try check(name.utf8.count, in: 3...255)
         for byte in name.utf8 {
             switch Unicode.Scalar(byte) {

@@ -11,8 +11,8 @@ enum TableCalls {
         case delete(String)
     }
 
-    private static let globalIndexLimit: Int = 20
-    private static let localIndexLimit: Int = 5
+    static let globalIndexLimit: Int = 20
+    static let localIndexLimit: Int = 5
     private static let updatable: [String] = [
         "BillingMode", "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput", "DeletionProtectionEnabled",
         "TableClass", "StreamSpecification", "SSESpecification",

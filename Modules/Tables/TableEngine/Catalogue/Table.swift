@@ -34,6 +34,14 @@ package struct Table: Equatable, Sendable {
 
     package var shardCount: Int { schema.sharding.count }
 
+    /// What another cluster needs to create the same table: its schema without IDs and shards, and its settings.
+    package var definition: Table {
+        var bare = TableSchema(name: schema.name, key: schema.key, indexes: schema.indexes)
+        for place in bare.indexes.indices { bare.indexes[place].id = 0 }
+        bare.expiry = schema.expiry.map { ExpirySchema(attribute: $0.attribute) }
+        return Table(bare, settings: settings)
+    }
+
     var hasWork: Bool { fence != nil || !building.isEmpty }
 
     /// The IDs under which it has rows.

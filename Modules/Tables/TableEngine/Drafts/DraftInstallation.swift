@@ -51,7 +51,8 @@ struct DraftInstallation {
     }
 
     private func replace(_ old: Table?) {
-        calls.send(InstallDraft(name: name, old: old, source: source), to: .catalogue) { result in
+        let step = InstallDraft(name: name, old: old, source: source)
+        calls.send(step, to: .catalogue, point: drafts.point) { result in
             switch result.value(else: completion) {
             case .installed: spreadFence()
             case .outdated:

@@ -11,13 +11,16 @@ package enum DraftRequest: Sendable {
     case findSource(table: String)
     /// Begins a draft of a table whose IDs are 0. Answered by `begun`.
     case begin(Table)
-    /// Adds items, each to the indexes that it fits. Different items must have different keys.
-    case load(DraftName, [Item])
+    /// Adds packed items, each to the indexes that it fits. Different items must have different keys. The order of
+    /// their rows is the cheapest one.
+    case loadPacked(DraftName, [ByteBuffer])
     /// Makes the draft the table, if it has this number of items. Each load must have succeeded.
     /// The source is any number that identifies the origin of the items.
     case install(DraftName, itemCount: Int, source: UInt64, Consent)
     /// Removes the draft, unless it is installed.
     case discard(DraftName)
+
+    package static func load(_ name: DraftName, _ items: [Item]) -> Self { .loadPacked(name, items.map(\.packed)) }
 }
 
 package enum DraftAnswer: Equatable, Sendable {

@@ -9,6 +9,8 @@ struct Drafts {
         .limitExceeded, "Too many restores are in progress, or were interrupted: try again later")
 
     let catalogue: Catalogue
+    /// The point of a standby's follower, if the drafts are its own.
+    var point: UInt64?
 
     var calls: Calls { catalogue.calls }
 
@@ -24,7 +26,7 @@ struct Drafts {
                 guard let excerpt = result.value(else: next) else { return }
                 next(excerpt.tables.isEmpty ? .failure(.failed(.refused(Self.tooMany))) : .success(.begun(name)))
             }
-        case .load(let name, let items):
+        case .loadPacked(let name, let items):
             DraftLoad(of: items, into: name, among: self, then: next).run()
         case .install(let name, let itemCount, let source, let consent):
             DraftInstallation(
@@ -72,6 +74,7 @@ struct Drafts {
 
     private func send(_ change: ChangeDraft.Change, of name: DraftName, then next: @escaping Completion<Excerpt>) {
         calls.send(
-            ChangeDraft(name: name, change: change, leastVersion: calls.latestVersion), to: .catalogue, then: next)
+            ChangeDraft(name: name, change: change, leastVersion: calls.latestVersion), to: .catalogue, point: point,
+            then: next)
     }
 }

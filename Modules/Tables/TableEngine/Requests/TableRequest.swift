@@ -24,6 +24,8 @@ package enum TableRequest: Sendable {
     case draft(DraftRequest)
     /// Answered by `recovery`.
     case recover(RecoveryRequest)
+    /// Answered by `standby`, or by `draft` if it is about one.
+    indirect case standby(StandbyRequest)
 
     /// Whether any plane of a node may serve it. The other requests go to the plane that makes the visits, because they
     /// can begin a backfill, which a visit must not begin again.
@@ -37,6 +39,7 @@ package enum TableAnswer: Sendable {
     case names([String])
     case draft(DraftAnswer)
     case recovery(RecoveryReport)
+    case standby(StandbyAnswer)
 }
 
 package typealias TableOutcome = Result<TableAnswer, TableFailure>

@@ -34,7 +34,11 @@ struct RowChange: Packable {
         (key, next, isEntry) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(key, next, isEntry) }
+    func encode(into buffer: inout ByteBuffer) {
+        key.encode(into: &buffer)
+        next.encode(into: &buffer)
+        isEntry.encode(into: &buffer)
+    }
 
     var byteCount: Int { key.readableBytes + (next??.readableBytes ?? 0) }
     var isSetting: Bool { next.map { $0 != nil } ?? false }

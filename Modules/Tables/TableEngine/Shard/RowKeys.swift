@@ -16,6 +16,7 @@ enum RowKeys {
         case tally = 7
         case draft = 8
         case source = 9
+        case standby = 10
     }
 
     static let hashes: Range<Int> = 0..<1 << 32

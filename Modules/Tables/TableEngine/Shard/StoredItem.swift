@@ -13,6 +13,12 @@ package struct StoredItem: Equatable, Sendable {
     init(_ item: Item, stamp: UInt64) {
         (self.stamp, byteCount, bytes) = (stamp, item.byteCount, item.packed)
     }
+
+    init(_ item: LoadedItem, stamp: UInt64) {
+        self.stamp = stamp
+        byteCount = item.byteCount
+        bytes = item.bytes
+    }
 }
 
 extension StoredItem: Packable {

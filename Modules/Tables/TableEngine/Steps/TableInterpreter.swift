@@ -6,7 +6,8 @@ import TableItems
 
 /// A program for one group of tables.
 ///
-///     program   perhaps 127 and the limit of the output n · kind n · optional version n · the step
+///     program   perhaps 127 and the limit of the output n · perhaps 126 and a follower's point 8 ·
+///               kind n · optional version n · the step
 ///     output    0 · the answer,   or   1 · the group's later version n,   or   2 · the answer after a collision
 protocol Step: Packable {
     associatedtype Answer: Packable
@@ -45,6 +46,8 @@ enum StepKind: Int {
     case findOrphans = 22
     case readRest = 23
     case findSharding = 24
+    case readValues = 30
+    case swapStandbyRecord = 31
 
     /// Whether the step runs even if the group's state is lost.
     var expectsLoss: Bool { self == .findGaps || self == .mend || self == .readRest }
@@ -68,6 +71,8 @@ struct Done: Packable {
 package enum TableInterpreter {
     /// It precedes the limit of a step's output, and is not the number of a kind.
     static let limitMark: Int = 127
+    /// The same for the point of a standby's follower.
+    static let pointMark: Int = 126
 
     package static func run(
         _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, limits: TableLimits = TableLimits()
@@ -76,6 +81,7 @@ package enum TableInterpreter {
     {
         var rest: ByteBuffer = program
         let outputLimit: Int = readLimit(from: &rest)
+        if let point = readPoint(from: &rest) { try StandbyMark.raise(to: point, in: rows) }
         guard let (number, version): (Int, Int?) = try? (rest.unpack(), rest.unpack()),
             let kind = StepKind(rawValue: number)
         else {
@@ -120,6 +126,8 @@ package enum TableInterpreter {
         case .findOrphans: try run(FindOrphans.self)
         case .readRest: try run(ReadRest.self)
         case .findSharding: try run(FindSharding.self)
+        case .readValues: try run(ReadValues.self)
+        case .swapStandbyRecord: try run(SwapStandbyRecord.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")
@@ -139,5 +147,12 @@ package enum TableInterpreter {
         guard (try? Int(decoding: &rest)) == limitMark, let limit = try? Int(decoding: &rest) else { return .max }
         program = rest
         return limit
+    }
+
+    private static func readPoint(from program: inout ByteBuffer) -> UInt64? {
+        var rest = program
+        guard (try? Int(decoding: &rest)) == pointMark, let point = try? UInt64(decoding: &rest) else { return nil }
+        program = rest
+        return point
     }
 }

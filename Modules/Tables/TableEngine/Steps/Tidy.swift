@@ -46,6 +46,7 @@ struct Tidy: Step {
             if RowKeys.number(1, in: first) < context.certainTime / 1000 { answer.expiring.append(space) }
             rest = RowKeys.all(.expiry, in: space).end.map(range.from)
         }
+        if !answer.expiring.isEmpty, try StandbyMark.suspendsExpiry(in: context.rows) { answer.expiring = [] }
         return answer
     }
 }

@@ -1,0 +1,105 @@
+import RowGroups
+import StateMachines
+import TableItems
+
+/// A node's way to the tables of a standby.
+struct StandbyTables {
+    private typealias Job = (Excerpt, @escaping Completion<StandbyAnswer>) -> Void
+
+    let catalogue: Catalogue
+
+    private var calls: Calls { catalogue.calls }
+
+    func serve(_ request: StandbyRequest, then reply: @escaping Completion<TableAnswer>) {
+        let next: Completion<StandbyAnswer> = { reply($0.map(TableAnswer.standby)) }
+        let deadline = calls.now.advanced(by: calls.limits.timeout)
+        switch request {
+        case .readRecord:
+            calls.send(ReadValues(keys: [SwapStandbyRecord.key]), to: .catalogue) { result in
+                guard let values = result.value(else: next) else { return }
+                next(values.count == 1 ? .success(.record(values[0])) : .failure(.malformed))
+            }
+        case .swapRecord(let old, let new):
+            calls.send(SwapStandbyRecord(old: old, new: new), to: .catalogue) { next($0.map(StandbyAnswer.record)) }
+        case .draft(let request, let point):
+            Drafts(catalogue: catalogue, point: point).serve(request) { reply($0.map(TableAnswer.draft)) }
+        case .change(let definition, let changes, let point):
+            let job: Job = { change($0, to: definition, by: changes, at: point, then: $1) }
+            run(job, on: definition.schema.name, at: point, until: deadline, then: next)
+        case .remove(let name, let point):
+            run({ remove($0, at: point, then: $1) }, on: name, at: point, until: deadline, then: next)
+        case .close:
+            close(then: next)
+        }
+    }
+
+    /// Looks a table up for a job, and again if that is outdated. This also raises the catalogue's mark, so that a
+    /// late follower cannot replace the table by its draft of an earlier point.
+    private func run(
+        _ job: @escaping Job, on name: String, at point: UInt64, until deadline: Instant,
+        then next: @escaping Completion<StandbyAnswer>
+    ) {
+        calls.send(LookUp(names: [name], leastVersion: calls.latestVersion), to: .catalogue, point: point) { found in
+            guard let excerpt = found.value(else: next) else { return }
+            job(excerpt) { result in
+                guard case .failure(.outdated) = result, calls.now < deadline else { return next(result) }
+                run(job, on: name, at: point, until: deadline, then: next)
+            }
+        }
+    }
+
+    private func change(
+        _ excerpt: Excerpt, to wanted: Table, by changes: [StandbyRequest.Change], at point: UInt64,
+        then next: @escaping Completion<StandbyAnswer>
+    ) {
+        guard zip(changes, changes.dropFirst()).allSatisfy({ $0.key.precedes($1.key) }) else {
+            return next(.failure(.failed(.refused(.validation("The keys of the changes do not ascend")))))
+        }
+        guard let table = excerpt.tables.first, !table.isDeleting, table.building.isEmpty,
+            table.definition.schema == wanted.definition.schema
+        else { return next(.success(.needsLoad)) }
+        let replay = ItemReplay(
+            of: changes, in: table.schema, version: excerpt.version, point: point, through: calls, then: next)
+        guard table.settings != wanted.settings else { return replay.run() }
+        var changed = table
+        changed.settings = wanted.settings
+        replace(table, by: changed, at: point) { result in
+            if result.value(else: next) != nil { replay.run() }
+        }
+    }
+
+    /// Marks the table as deleted. If its rows cannot be dropped now, the upkeep does that.
+    private func remove(_ excerpt: Excerpt, at point: UInt64, then next: @escaping Completion<StandbyAnswer>) {
+        guard let table = excerpt.tables.first else { return next(.success(.done)) }
+        var deleted = table
+        deleted.isDeleting = true
+        replace(table, by: deleted, at: point) { result in
+            guard let replaced = result.value(else: next) else { return }
+            guard let entry = replaced.tables.first else { return next(.failure(.malformed)) }
+            catalogue.complete(entry, at: replaced.version) { _ in next(.success(.done)) }
+        }
+    }
+
+    private func replace(_ old: Table, by new: Table, at point: UInt64, then next: @escaping Completion<Excerpt>) {
+        calls.send(ReplaceTable(name: old.schema.name, old: old, new: new), to: .catalogue, point: point) { result in
+            guard let answer = result.value(else: next) else { return }
+            guard case .replaced(let excerpt) = answer else { return next(.failure(.outdated)) }
+            next(.success(excerpt))
+        }
+    }
+
+    /// Closes the catalogue first, because no follower can add shards afterwards. A shard that has lost its mark takes
+    /// no follower's write, so it does not hold up the promotion.
+    private func close(then next: @escaping Completion<StandbyAnswer>) {
+        calls.send(FindSharding(), to: .catalogue, point: StandbyMark.closed) { found in
+            guard let sharding = found.value(else: next) else { return }
+            gatherEndings(sharding?.shards ?? []) { shard, end in
+                calls.send(ReadValues(keys: []), to: .shard(shard), point: StandbyMark.closed) {
+                    end($0.isLoss ? nil : $0.setback)
+                }
+            } then: { setback in
+                if let setback { next(.failure(setback)) } else { next(.success(.done)) }
+            }
+        }
+    }
+}
