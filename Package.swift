@@ -229,7 +229,13 @@ let package = Package(
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
                 "RowGroups",
-                "TableItems", "TableEngine", "Snapshots", heap,
+                "TableItems", "TableEngine", "Snapshots", heap, "Ring", "ReplicaHandoff", "Backup", "DynamoProtocol",
+            ]),
+        tests(
+            "Archive",
+            [
+                "StateMachines", "TableItems", "Snapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
+                "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
             ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
@@ -339,7 +345,10 @@ let package = Package(
             excluding: ["Cases"]),
         module(
             "GroupKinds", in: "Node",
-            ["StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "RedisCommands"]),
+            [
+                "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "RedisCommands",
+                "Archive",
+            ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
         module(
@@ -372,7 +381,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque,
+                "GroupKinds", deque, "Archive", "Snapshots", "TableItems",
             ]),
         tests(
             "NodeRuntime",
@@ -442,7 +451,7 @@ let package = Package(
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging, "DynamoProtocol", "RedisCommands", "RowGroups",
+                logging, "DynamoProtocol", "RedisCommands", "RowGroups", "Archive", "TableItems", "ReplicaHandoff",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),

@@ -15,6 +15,7 @@ func runFuzzer(_ count: UnsafeMutablePointer<Int32>, _ arguments: UnsafeMutableP
 
 extension FuzzTarget {
     static let all: KeyValuePairs<String, @Sendable () throws -> FuzzTarget> = [
+        "applying": applying,
         "frames": frames, "messages": messages, "datagrams": datagrams, "redis": redis, "redis-values": redisValues,
         "http": http, "http-bodies": httpBodies, "contexts": contexts, "cursors": cursors, "records": records,
         "manifests": manifests, "segments": segments, "backups": backups, "imports": imports, "access": access,

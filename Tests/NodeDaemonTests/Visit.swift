@@ -1,4 +1,5 @@
 import AccessControl
+import Archive
 import AsyncNodeService
 import Backup
 import Causality
@@ -15,6 +16,7 @@ import RedisCommands
 import Ring
 import RowGroups
 import StateMachines
+import TableItems
 import WireFormat
 
 @testable import Toystore
@@ -132,6 +134,10 @@ extension Visit {
         backup(.contexts([key]), .init(.restore, of: .all)),
         backup(.merge([], readUnder: nil), .init(.restore, of: .all)),
         backup(.quarantine([]), .init(.restore, of: .all)),
+        apply(.readRecord, .init(.restore, of: .all)),
+        apply(.follow(.listTables, point: 1), .init(.restore, of: .all)),
+        apply(.promote, .init(.commit)),
+        apply(.draft(.lookUp(table: "kept")), .init(accessing: [access(writes: true)])),
         rpc("security", .security, [.init(.security)]) { SecurityCommand.report.encode(into: &$0) },
         rpc("statistics", .statistics, [.init(.status)]) { StatisticsRequest().encode(into: &$0) },
         rpc("statistics for a peer", .statistics, asPeer: true, []) { StatisticsRequest().encode(into: &$0) },
@@ -279,6 +285,10 @@ extension Visit {
 
     private static func backup(_ request: BackupRequest.Operation, _ operation: ClientOperation) -> Visit {
         rpc("\(request)", .backup, [operation]) { BackupRequest(request, to: .zero).encode(into: &$0) }
+    }
+
+    private static func apply(_ request: ApplyRequest, _ operation: ClientOperation) -> Visit {
+        rpc("apply \(request)", .apply, [operation]) { request.encode(into: &$0) }
     }
 
     private static func call(

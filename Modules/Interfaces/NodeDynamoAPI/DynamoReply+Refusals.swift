@@ -13,6 +13,8 @@ extension DynamoReply {
                 error: "ServiceUnavailable", "this node is stopping: repeat the request at another one", status: 503)
         case .denied(let reason): self.init(error: "AccessDeniedException", reason)
         case .unsupported(let reason): self.init(error: "UnknownOperationException", reason)
+        // The SDKs would repeat a 503 many times before they show its message.
+        case .standby: self.init(error: "AccessDeniedException", GateRefusal.standbyReason)
         }
     }
 

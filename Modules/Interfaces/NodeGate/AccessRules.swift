@@ -28,6 +28,12 @@ extension ClientOperation {
         }
     }
 
+    /// Whether a standby admits it. Between two points, its data is not whole, so backups are refused too.
+    var suitsStandby: Bool {
+        if case .tables(let accesses) = keys { return !accesses.contains { $0.reads || $0.writes } }
+        return kind.workClass == .health || kind.workClass == .administration
+    }
+
     /// Whether it asks for the keys of groups, which no grant opens. A channel is not a key.
     var namesClosedKeys: Bool {
         switch keys {

@@ -38,7 +38,7 @@ package struct ClientOperation: Hashable, Sendable {
         case events
         /// Plans changes to the membership.
         case plan
-        /// Applies a plan.
+        /// Applies a plan, or changes the cluster's role.
         case commit
         /// Stops the process of a former member.
         case stop

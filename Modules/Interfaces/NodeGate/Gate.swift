@@ -31,6 +31,8 @@ package final class Gate: Sendable {
     package let reception: (any Reception)?
     /// `nil` for a service of another program, whose requests never wait here.
     package let traffic: Traffic?
+    /// Returns whether the cluster is a standby. It is called like a ``Policy``.
+    package let isStandby: @Sendable () -> Bool
     /// The line of all requests without a connection.
     private let ownLine: WaitingLine?
     private let policy: Policy?
@@ -41,8 +43,10 @@ package final class Gate: Sendable {
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
-        groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil
+        groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil,
+        isStandby: @escaping @Sendable () -> Bool = { false }
     ) {
+        self.isStandby = isStandby
         self.groups = groups
         self.tables = tables
         self.metrics = metrics
@@ -86,6 +90,7 @@ package final class Gate: Sendable {
     {
         if isClosed.load(ordering: .relaxed), operation().kind.workClass == .data { throw .stopping }
         if let refusal = policy?(operation(), context) { throw refusal }
+        if isStandby(), !context.suitsStandby, !operation().suitsStandby { throw .standby }
     }
 
     /// Admits a request for one key.

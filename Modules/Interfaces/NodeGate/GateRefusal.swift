@@ -8,6 +8,11 @@ package enum GateRefusal: Error, Hashable, Sendable {
     case denied(String)
     /// The node cannot perform the operation, for this reason.
     case unsupported(String)
+    /// The cluster follows the archive of another one.
+    case standby
+
+    package static let standbyReason: String =
+        "this cluster is a standby, and does not serve data: use the primary cluster, or run toystore promote"
 
     /// The refusal for an interface that has no form of its own for it. Clients of all releases can decode it.
     package var failure: KeyFailure {
@@ -15,6 +20,7 @@ package enum GateRefusal: Error, Hashable, Sendable {
         case .stopping: .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
         case .denied(let reason): .denied(reason)
         case .unsupported(let reason): .invalid(reason)
+        case .standby: .invalid(Self.standbyReason)
         }
     }
 }

@@ -22,6 +22,8 @@ package struct RequestContext: Sendable {
     package let interface: RequestInterface
     /// The way of its connection into the node; `nil` if the request has no connection.
     package let line: WaitingLine?
+    /// Whether a standby admits the operation whatever its kind: it is a follower's, or only measures or checks data.
+    package var suitsStandby: Bool = false
 
     package init(via interface: RequestInterface, by caller: Requester? = nil, in line: WaitingLine? = nil) {
         self.line = line

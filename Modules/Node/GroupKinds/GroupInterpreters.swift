@@ -1,3 +1,4 @@
+import Archive
 import Causality
 import RedisCommands
 import RowGroups
@@ -24,7 +25,9 @@ package struct GroupInterpreters {
         if let end = try ScrubProgram.run(program, on: rows) { return end }
         if let end = try SalvageRequest.run(program, on: rows) { return end }
         switch kind {
-        case .database: return try DatabaseRun.perform(program, on: rows, at: time, within: databases, scripts: scripts)
+        case .database:
+            if let end = try MirrorProgram.run(program, on: rows) { return end }
+            return try DatabaseRun.perform(program, on: rows, at: time, within: databases, scripts: scripts)
         case .tables: return try TableInterpreter.run(program, on: rows, at: time, limits: tables)
         case nil: throw GroupFailure(.invalid, "the node that runs this group does not know its kind: upgrade it")
         }

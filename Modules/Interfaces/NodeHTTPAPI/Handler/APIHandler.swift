@@ -145,6 +145,8 @@ final class APIHandler {
         case .status(.health):
             responder.respond(with: .alive)
         case .readiness(let needsQuorum):
+            // A load balancer has to avoid a standby, but a supervisor must be able to restart its nodes in turn.
+            if needsQuorum, gate.isStandby() { throw GateRefusal.standby }
             try gate.perform(.readiness(), in: client) { state in
                 respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum) }
             }

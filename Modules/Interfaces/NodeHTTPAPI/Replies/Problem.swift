@@ -133,7 +133,10 @@ extension Problem {
 
     /// Creates the problem for an operation that has not passed the gate.
     init(_ refusal: GateRefusal, isWrite: Bool) {
-        self.init(refusal.failure, isWrite: isWrite)
+        self =
+            refusal == .standby
+            ? Problem(.serviceUnavailable, "not-ready", GateRefusal.standbyReason).notApplied(isWrite)
+            : Problem(refusal.failure, isWrite: isWrite)
     }
 
     /// Creates the problem for a client that is not let in.

@@ -54,6 +54,7 @@ struct ChannelCommands {
             case .denied(let reason): throw CommandError(reason, code: "NOPERM")
             case .stopping: throw CommandError("this node is stopping: use another one", code: "CLUSTERDOWN")
             case .unsupported(let reason): throw CommandError(.refused, reason)
+            case .standby: throw CommandError(.refused, GateRefusal.standbyReason)
             }
         }
     }

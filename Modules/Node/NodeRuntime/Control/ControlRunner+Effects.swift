@@ -87,6 +87,7 @@ extension ControlRunner {
     }
 
     private func giveToShards(_ view: ClusterView) {
+        isStandby.store(view.ring.role == .standby, ordering: .relaxed)
         publishedView.withLock { $0 = view }
         peerEndpoints.update(from: view, on: peers)
         groups?.adopt(view)

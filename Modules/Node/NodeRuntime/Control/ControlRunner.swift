@@ -25,6 +25,8 @@ final class ControlRunner: @unchecked Sendable {
     let releases: ReleaseGuard
     /// The latest view, for any thread. It changes before any shard gets the new one.
     let publishedView: Mutex<ClusterView>
+    /// Whether that view is of a standby. Each request of a client reads this, so it takes no lock.
+    let isStandby: Atomic<Bool>
     /// The number of keys that the node has expired early, for any thread.
     let expiredEarly: Atomic<UInt64> = Atomic(0)
 
@@ -65,6 +67,7 @@ final class ControlRunner: @unchecked Sendable {
         observers: NodeObservers, metrics: MetricsRecorder
     ) {
         publishedView = Mutex(machine.view)
+        isStandby = Atomic(machine.view.ring.role == .standby)
         self.machine = machine
         self.eventLoop = eventLoop
         self.storage = storage

@@ -25,6 +25,8 @@ extension RPCService {
             // Rows are not checked, so only an administrator may write them.
             case .writeRows, .goBack: ClientOperation(.restore, of: .atomicDatabase(request.database))
             }
+        var client = client
+        client.suitsStandby = [.survey, .checkRows, .locate].contains(request.action)
         guard request.action != .locate else {
             try gate.admit(operation, in: client)
             return node.readView { completion(Self.locate(request.database, in: $0).encoded) }

@@ -1,4 +1,5 @@
 import AccessControl
+import Archive
 import Backup
 import Coordinator
 import DynamoProtocol
@@ -11,6 +12,7 @@ import RPC
 import RedisCommands
 import RowGroups
 import StateMachines
+import TableItems
 import WireFormat
 
 /// The calls of an RPC connection about databases, tables, backups, security and the cluster.
@@ -49,6 +51,22 @@ struct ConnectionCalls {
         let request = try CopyRequest(decoding: payload)
         return failure { () throws(GateRefusal) in
             try service.serve(request, within: timeout, in: waitingClient, completion: completion)
+        }
+    }
+
+    /// Begins an `ApplyRequest`, on the event loop of its connection.
+    func apply(
+        _ payload: ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?, on eventLoop: any EventLoop
+    ) throws(DecodingFailure) -> KeyFailure? {
+        guard let claim = claimed ?? service.groupFrames.claim(payload.readableBytes) else {
+            return FrameBudget.refusal
+        }
+        let request = try ApplyRequest(packed: payload)
+        return failure { () throws(GateRefusal) in
+            try service.serve(request, in: client, on: eventLoop) { [control] answer in
+                claim.end()
+                control.answer(caller, kind: .apply) { buffer, _ in answer.encode(into: &buffer) }
+            }
         }
     }
 

@@ -226,6 +226,9 @@ final class InboundConnection: RPCConnectionDelegate {
         case .group where isPeer: return ask(try GroupQuestion(decoding: &payload), requestID: frame.requestID)
         case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller, claimed: claim.take()))
         case .table: return try calls.callTables(&payload, for: caller, on: connection.eventLoop)
+        case .apply:
+            let refusal = try calls.apply(payload, for: caller, claimed: claim.take(), on: connection.eventLoop)
+            return fail(frame, ifRefused: refusal)
         case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
         case .ledger:
             guard login?.isMember == true else { throw .invalid("message kind") }
@@ -296,7 +299,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Asks for room before a large request is read, and skips one that is refused.
     private func announce(_ header: FrameHeader, length: Int) {
         let isForKeys = header.kind == .request && header.flags.isEmpty
-        guard isForKeys || header.kind == .group && !isPeer else { return }
+        guard isForKeys || header.kind == .apply || header.kind == .group && !isPeer else { return }
         guard length >= WaitingLine.largeBodyBytes, let line else { return }
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
             [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage in
@@ -317,7 +320,7 @@ final class InboundConnection: RPCConnectionDelegate {
     /// Returns why an announced frame is refused. The line only paces frames, so one for a group also needs a claim.
     private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>) -> KeyFailure? {
         if case .refused(let failure) = passage { return failure }
-        guard kind == .group, connection.isOpen else { return nil }
+        guard kind != .request, connection.isOpen else { return nil }
         claim = service.groupFrames.claim(length)
         return claim == nil ? FrameBudget.refusal : nil
     }

@@ -1,6 +1,8 @@
 import AccessControl
+import Archive
 import Backup
 import Coordinator
+import DynamoProtocol
 import Foundation
 import NIOCore
 import NodeCore
@@ -93,6 +95,25 @@ struct RPCService: Sendable {
             }
         try gate.admit(operation, in: client)
         node.backups.serve(request, completion: completion)
+    }
+
+    /// Serves a request that applies an archive. Call it on the event loop, on which it also calls `completion`.
+    func serve(
+        _ request: ApplyRequest, in client: RequestContext, on eventLoop: any EventLoop,
+        completion: @escaping ApplyDesk.Completion
+    ) throws(GateRefusal) {
+        switch request {
+        case .draft(let draft):
+            try gate.admit(
+                ClientOperation(accessing: [DynamoCall.Access(table: draft.table, writes: true)]), in: client)
+        case .becomeStandby, .promote:
+            try gate.admit(ClientOperation(.commit), in: client)
+        case .readRole, .readRecord, .swapRecord, .follow:
+            var follower = client
+            follower.suitsStandby = true
+            try gate.admit(ClientOperation(.restore, of: .all), in: follower)
+        }
+        ApplyDesk(at: LocalApplyPort(to: node, on: eventLoop)).serve(request, then: completion)
     }
 
     /// Runs an administrator's command about tokens or TLS. Its caller gets no answer if the node stops first.

@@ -148,7 +148,7 @@ struct NodeAssembly {
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
-            metrics: environment.metrics)
+            metrics: environment.metrics, isStandby: { control.isStandby.load(ordering: .relaxed) })
     }
 
     private func openGossipPort(

@@ -1,0 +1,100 @@
+import Causality
+import PlantedBugs
+import StateMachines
+import TableItems
+
+/// How far a standby has followed its archive. All times are in milliseconds since 1970.
+package struct StandbyRecord: Equatable, Sendable {
+    package struct Point: Equatable, Sendable {
+        package let number: Int
+        package let time: UInt64
+
+        package init(number: Int, time: UInt64) {
+            self.number = number
+            self.time = time
+        }
+    }
+
+    private static let format: Int = 1
+    private static let placeByteLimit: Int = 4096
+
+    /// The ID of the archive.
+    package let archive: UInt64
+    /// Where a follower has last read the archive.
+    package var place: String
+    /// The last point that was applied whole; `nil` if all parts have to be loaded anew.
+    package private(set) var reached: Point?
+    /// The only point for which the standby takes writes.
+    package private(set) var applying: Point?
+    /// The time until which the source is known to have had the state of ``reached``.
+    package var holdsUntil: UInt64 = 0
+    /// When a follower has last reported.
+    package var heardAt: UInt64 = 0
+    /// Whether the promotion is decided. The record never changes afterwards.
+    package var isPromoted: Bool = false
+
+    package init(archive: UInt64, place: String) {
+        self.archive = archive
+        self.place = place
+    }
+
+    /// The issuer of the dots of plain keys. It is not a node, and differs between archives.
+    var actor: ActorID { ActorID(node: NodeID(high: archive, low: 1), epoch: 1) }
+
+    /// Begins to apply a point. If another one is unfinished, the data is that of no point any more.
+    package mutating func begin(_ point: Point) {
+        if let applying, applying != point { reached = nil }
+        applying = point
+    }
+
+    /// Notes that all writes for the point in progress have succeeded.
+    package mutating func finish() {
+        guard let point = applying else { return }
+        reached = point
+        applying = nil
+        holdsUntil = point.time
+    }
+
+    /// Returns why this record must not replace another one, or `nil` if it may.
+    func objection(toReplacing stored: StandbyRecord?) -> String? {
+        var old = stored ?? StandbyRecord(archive: archive, place: place)
+        guard old.archive == archive else { return "the standby follows another archive" }
+        guard !old.isPromoted else { return "the standby was promoted" }
+        if let applying, isPromoted, !PlantedBug.promotionSplitsPoint.isPlanted {
+            return "the standby has only a part of point \(applying.number): apply the rest first"
+        }
+        if let applying, applying != old.applying, let last = old.applying ?? old.reached,
+            applying.number <= last.number
+        {
+            return "the standby cannot go back to point \(applying.number)"
+        }
+        if let applying { old.begin(applying) } else { old.finish() }
+        return old.reached == reached ? nil : "a point is reached only by a swap after the one that has begun it"
+    }
+}
+
+extension StandbyRecord: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        guard try Int(decoding: &buffer) == Self.format else { throw .invalid("format") }
+        archive = try buffer.unpack()
+        place = try buffer.decodePrefixedString(limit: Self.placeByteLimit, "place")
+        reached = try Point?(decoding: &buffer)
+        applying = try Point?(decoding: &buffer)
+        holdsUntil = try buffer.unpack()
+        heardAt = try buffer.unpack()
+        isPromoted = try buffer.unpack()
+    }
+
+    package func encode(into buffer: inout ByteBuffer) {
+        buffer.pack(Self.format, archive, place, reached, applying, holdsUntil, heardAt, isPromoted)
+    }
+}
+
+extension StandbyRecord.Point: Packable {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        try self.init(number: buffer.unpack(), time: buffer.unpack())
+        guard UInt64(number) <= Object.roundLimit else { throw .invalid("point") }
+    }
+
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(number, time) }
+}

@@ -1,0 +1,31 @@
+import Archive
+import DynamoProtocol
+import Snapshots
+import StateMachines
+import TableEngine
+import TableItems
+
+extension FuzzTarget {
+    /// The requests of restores and followers, and their answers.
+    static func applying() -> FuzzTarget {
+        let table = Table(TableSchema(name: "orders", key: KeySchema(partition: KeyAttribute("p", .string))))
+        let name = DraftName(table: "orders", id: 1)
+        let rows = [ChangedRow(key: ByteBuffer(string: "row"), value: Item().packed)]
+        var record = StandbyRecord(archive: 1, place: "archive")
+        record.begin(StandbyRecord.Point(number: 2, time: 3))
+        let requests: [ApplyRequest] = [
+            .draft(.begin(table)), .draft(.load(name, [Item().packed])), .swapRecord(old: record, new: record),
+            .follow(.changeTable(table, rows), point: 2), .follow(.database(0, .write(rows, draft: 1)), point: 2),
+        ]
+        let answers: [ApplyAnswer] = [.record(record), .table(table), .failed(ApplyFailure(.full, "full"))]
+        return FuzzTarget(oneOf: [
+            FuzzTarget(
+                requests, isUnique: false, decode: { try ApplyRequest(packed: $0) }, encode: { $0.encode(into: &$1) },
+                use: { request in
+                    if case .draft(.begin(let table)) = request { try? DraftRules.check(table) }
+                }),
+            FuzzTarget(
+                answers, isUnique: false, decode: { try ApplyAnswer(packed: $0) }, encode: { $0.encode(into: &$1) }),
+        ])
+    }
+}
