@@ -234,9 +234,15 @@ let package = Package(
             "Archive", in: "Archiving",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
-                "RowGroups", "TableItems", "TableEngine", "Snapshots", deque,
+                "RowGroups",
+                "TableItems", "TableEngine", "Snapshots", deque, "Ring", "ReplicaHandoff", "Backup", "DynamoProtocol",
             ]),
-        tests("Archive", ["StateMachines", "Hashing", "TableItems", "Snapshots"]),
+        tests(
+            "Archive",
+            [
+                "StateMachines", "TableItems", "Snapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
+                "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
+            ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
         module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),
@@ -354,7 +360,7 @@ let package = Package(
             "GroupKinds", in: "Node",
             [
                 "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "Snapshots",
-                "RedisCommands",
+                "RedisCommands", "Archive",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
@@ -388,7 +394,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque,
+                "GroupKinds", deque, "Archive", "Snapshots", "TableItems",
             ]),
         tests(
             "NodeRuntime",
@@ -458,7 +464,7 @@ let package = Package(
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging, "DynamoProtocol", "RedisCommands", "RowGroups",
+                logging, "DynamoProtocol", "RedisCommands", "RowGroups", "Archive", "TableItems", "ReplicaHandoff",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),

@@ -6,7 +6,7 @@ package enum LastingRows {
     /// All areas in order, without the rows of ``Following`` and ``AbsenceWatches``. Those serve a connection, and
     /// change even if no client writes.
     package static let ranges: [KeyRange] = [
-        KeyRange(start: start(of: .settings), end: following),
+        StandbyMark.laterRows.before(following),
         KeyRange.all.after(following, isReversed: false).before(start(of: .watches)),
         KeyRange.all.from(start(of: .contents)),
     ]
