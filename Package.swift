@@ -227,20 +227,21 @@ let package = Package(
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         module(
-            "Snapshots", in: "Archiving",
+            "GroupSnapshots", in: "Archiving",
             ["PlantedBugs", "StateMachines", "VirtualTime", "Causality", "RowGroups", "TableEngine", "TableItems"]),
-        tests("Snapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems"]),
+        tests("GroupSnapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems"]),
         module(
-            "Archive", in: "Archiving",
+            "ClusterArchive", in: "Archiving",
             [
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
                 "RowGroups",
-                "TableItems", "TableEngine", "Snapshots", deque, "Ring", "ReplicaHandoff", "Backup", "DynamoProtocol",
+                "TableItems", "TableEngine", "GroupSnapshots", deque, "Ring", "ReplicaHandoff", "Backup",
+                "DynamoProtocol",
             ]),
         tests(
-            "Archive",
+            "ClusterArchive",
             [
-                "StateMachines", "TableItems", "Snapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
+                "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
                 "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
             ]),
         // A system call that Swift cannot import.
@@ -272,10 +273,11 @@ let package = Package(
         module(
             "ArchivePlaces", in: "Archiving",
             [
-                "StateMachines", "Causality", "AccessControl", "Storage", "PosixDisk", "Snapshots", "Archive",
+                "StateMachines", "Causality", "AccessControl", "Storage", "PosixDisk", "GroupSnapshots",
+                "ClusterArchive",
                 "ClusterSecrets", nioCore, nioPosix, nioHTTP1, nioLocks, nioSSL, crypto, httpClient,
             ]),
-        tests("ArchivePlaces", ["Archive", nioCore, nioPosix, nioHTTP1, nioLocks]),
+        tests("ArchivePlaces", ["ClusterArchive", nioCore, nioPosix, nioHTTP1, nioLocks]),
         module(
             "NodeGate", in: "Interfaces",
             [
@@ -359,8 +361,8 @@ let package = Package(
         module(
             "GroupKinds", in: "Node",
             [
-                "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "Snapshots",
-                "RedisCommands", "Archive",
+                "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "GroupSnapshots",
+                "RedisCommands", "ClusterArchive",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
@@ -394,7 +396,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque, "Archive", "Snapshots", "TableItems",
+                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems",
             ]),
         tests(
             "NodeRuntime",
@@ -464,7 +466,8 @@ let package = Package(
                 "NodeGate",
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging, "DynamoProtocol", "RedisCommands", "RowGroups", "Archive", "TableItems", "ReplicaHandoff",
+                logging, "DynamoProtocol", "RedisCommands", "RowGroups", "ClusterArchive", "TableItems",
+                "ReplicaHandoff",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),

@@ -1,5 +1,5 @@
 #if TLS
-import Archive
+import ClusterArchive
 import ArchivePlaces
 import FoundationEssentials
 import NIOCore

@@ -1,5 +1,5 @@
 #if TLS
-import Archive
+import ClusterArchive
 import NIOConcurrencyHelpers
 import NIOHTTP1
 import Testing

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import Testing
 
 @testable import ArchivePlaces

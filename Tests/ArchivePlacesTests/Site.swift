@@ -1,5 +1,5 @@
-import Archive
 import ArchivePlaces
+import ClusterArchive
 import FoundationEssentials
 import NIOCore
 import Testing

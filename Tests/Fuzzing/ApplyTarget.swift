@@ -1,6 +1,6 @@
-import Archive
+import ClusterArchive
 import DynamoProtocol
-import Snapshots
+import GroupSnapshots
 import StateMachines
 import TableEngine
 import TableItems

@@ -1,7 +1,7 @@
-import Snapshots
+import GroupSnapshots
 import StateMachines
 
-@testable import Archive
+@testable import ClusterArchive
 
 extension FuzzTarget {
     /// Blocks, compression and names; and the content of each other file of an archive, which gets right checksums.

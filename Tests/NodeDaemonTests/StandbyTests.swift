@@ -1,6 +1,6 @@
-import Archive
 import Backup
 import Causality
+import ClusterArchive
 import ClusterClient
 import Coordinator
 import KeyQueries

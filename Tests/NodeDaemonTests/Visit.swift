@@ -1,8 +1,8 @@
 import AccessControl
-import Archive
 import AsyncNodeService
 import Backup
 import Causality
+import ClusterArchive
 import ClusterClient
 import Coordinator
 import DynamoProtocol

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 
 /// Where an archive is: a folder, or `s3://BUCKET/PREFIX`.
 package enum ArchivePlace: Equatable, Sendable, CustomStringConvertible {

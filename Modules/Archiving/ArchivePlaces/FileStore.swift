@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import StateMachines
 
 /// The calls of a `Bucket`, for valid names. Each ends at once when its task is cancelled.

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import StateMachines
 
 /// A real bucket. It checks each call, limits its time, and completes it on the loop, on which it must also be made.

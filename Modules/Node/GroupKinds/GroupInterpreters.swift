@@ -1,8 +1,8 @@
-import Archive
 import Causality
+import ClusterArchive
+import GroupSnapshots
 import RedisCommands
 import RowGroups
-import Snapshots
 import StateMachines
 import TableEngine
 

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import Glibc
 import NIOCore
 import PosixDisk

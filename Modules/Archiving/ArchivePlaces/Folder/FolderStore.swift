@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import Glibc
 import StateMachines
 import Storage

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import FoundationEssentials
 import Glibc
 import PosixDisk

@@ -1,5 +1,5 @@
 #if TLS
-import Archive
+import ClusterArchive
 import AsyncHTTPClient
 import ClusterSecrets
 import Dispatch

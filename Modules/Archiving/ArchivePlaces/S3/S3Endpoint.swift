@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import FoundationEssentials
 
 /// Where the requests for a bucket go.

@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 
 /// A page of `ListObjectsV2`.
 struct S3Listing {

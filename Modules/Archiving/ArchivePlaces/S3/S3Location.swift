@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 
 /// A bucket of S3, and a prefix in it.
 package struct S3Location: Equatable, Sendable, CustomStringConvertible {

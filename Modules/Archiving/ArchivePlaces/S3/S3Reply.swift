@@ -1,4 +1,4 @@
-import Archive
+import ClusterArchive
 import NIOCore
 import NIOHTTP1
 

@@ -1,8 +1,8 @@
 import Causality
 import Glibc
+import GroupSnapshots
 import NIOCore
 import NIOPosix
-import Snapshots
 import StateMachines
 import Synchronization
 
@@ -31,7 +31,7 @@ package final class JobLoop: Scheduler, Sendable {
     package var now: Instant { Instant(nanoseconds: Self.read(CLOCK_BOOTTIME)) }
     package var time: CommonTime { readTime() }
 
-    package func random() -> UInt64 { UInt64.random(in: .min ... .max) }
+    package func draw() -> UInt64 { UInt64.random(in: .min ... .max) }
 
     package func after(_ delay: Duration, then next: @escaping () -> Void) {
         _ = group.next().assumeIsolated().scheduleTask(in: TimeAmount(delay)) {
@@ -58,7 +58,7 @@ package final class JobLoop: Scheduler, Sendable {
     ) async throws -> Value {
         try Task.checkCancellation()
         let (results, continuation) = AsyncStream<Result<Value, Failure>>.makeStream()
-        let id = random()
+        let id = draw()
         remember(id) { continuation.finish() }
         defer { forget(id) }
         execute { start { continuation.yield($0) } }
@@ -83,7 +83,7 @@ package final class JobLoop: Scheduler, Sendable {
     package func call<Value: Sendable>(
         _ work: @escaping @Sendable () async -> Value, then next: @escaping (Value) -> Void
     ) {
-        let id = random()
+        let id = draw()
         let finish = callback { (value: Value) in
             self.forget(id)
             next(value)

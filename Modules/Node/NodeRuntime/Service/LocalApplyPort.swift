@@ -1,7 +1,8 @@
-import Archive
 import Backup
 import Causality
+import ClusterArchive
 import Coordinator
+import GroupSnapshots
 import KeyQueries
 import NIOCore
 import NodeCore
@@ -9,7 +10,6 @@ import NodeGate
 import RedisCommands
 import Ring
 import RowGroups
-import Snapshots
 import StateMachines
 import Synchronization
 import TableEngine

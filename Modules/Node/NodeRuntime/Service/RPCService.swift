@@ -1,6 +1,6 @@
 import AccessControl
-import Archive
 import Backup
+import ClusterArchive
 import Coordinator
 import DynamoProtocol
 import Foundation

@@ -1,0 +1,43 @@
+import GroupSnapshots
+import StateMachines
+
+/// A bucket that repeats a call a few times while another is unavailable.
+final class RetryingBucket: Bucket {
+    private let bucket: any Bucket
+    private let scheduler: any Scheduler
+    private let limits: ArchiveFileLimits
+
+    init(_ bucket: any Bucket, scheduler: any Scheduler, limits: ArchiveFileLimits) {
+        self.bucket = bucket
+        self.scheduler = scheduler
+        self.limits = limits
+    }
+
+    func put(_ bytes: ByteBuffer, as name: String, then next: @escaping ArchiveCompletion<Void>) {
+        attempt(then: next) { self.bucket.put(bytes, as: name, then: $0) }
+    }
+
+    func get(_ name: String, range: Range<Int>?, then next: @escaping ArchiveCompletion<ByteBuffer?>) {
+        attempt(then: next) { self.bucket.get(name, range: range, then: $0) }
+    }
+
+    func list(_ folder: String, after name: String?, then next: @escaping ArchiveCompletion<[BucketFile]>) {
+        attempt(then: next) { self.bucket.list(folder, after: name, then: $0) }
+    }
+
+    func delete(_ name: String, then next: @escaping ArchiveCompletion<Void>) {
+        attempt(then: next) { self.bucket.delete(name, then: $0) }
+    }
+
+    private func attempt<Value>(
+        retries: Int = 0, then next: @escaping ArchiveCompletion<Value>,
+        _ call: @escaping (@escaping ArchiveCompletion<Value>) -> Void
+    ) {
+        call { [self] result in
+            guard case .failure(let failure) = result, failure.kind == .unavailable, retries < limits.retries else {
+                return next(result)
+            }
+            scheduler.after(limits.retryDelay * (1 << retries)) { self.attempt(retries: retries + 1, then: next, call) }
+        }
+    }
+}

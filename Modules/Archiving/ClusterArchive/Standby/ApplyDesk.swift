@@ -1,0 +1,173 @@
+import Backup
+import Causality
+import DynamoProtocol
+import GroupSnapshots
+import PlantedBugs
+import ReplicaHandoff
+import Ring
+import RowGroups
+import StateMachines
+import TableEngine
+import TableItems
+
+/// Serves an ``ApplyRequest`` at a node. It keeps no state, so each request can go to another one.
+package struct ApplyDesk {
+    package typealias Completion = (ApplyAnswer) -> Void
+
+    private static let notStandby: ApplyAnswer = .refusal(
+        "the cluster is not a standby: toystore restore --follow makes one of a new cluster")
+
+    private let port: any ApplyPort
+
+    package init(at port: any ApplyPort) {
+        self.port = port
+    }
+
+    /// Serves a request. It may call `next` before it returns.
+    package func serve(_ request: ApplyRequest, then next: @escaping Completion) {
+        switch (request, port.ring.role) {
+        case (.draft, .standby): next(.refusal("the cluster is a standby: run toystore promote first"))
+        case (.draft(let draft), _): serve(draft, at: nil, then: next)
+        case (.readRole, let role): next(.role(role))
+        case (.becomeStandby, .promoted):
+            next(.refusal("the cluster was promoted, and cannot follow an archive again: use a new cluster"))
+        case (.becomeStandby, _): advance(to: .standby, then: next)
+        case (.readRecord, .ordinary): next(.record(nil))
+        case (_, .ordinary): next(Self.notStandby)
+        case (.readRecord, _): perform(.standby(.readRecord), then: next)
+        case (.swapRecord(let old, let new), _):
+            if let objection = new.objection(toReplacing: old) { return next(.refusal(objection)) }
+            perform(.standby(.swapRecord(old: old?.packed, new: new.packed)), then: next)
+        case (.follow(let work, let point), _): follow(work, at: point, then: next)
+        case (.promote, _): promote(then: next)
+        }
+    }
+
+    // MARK: - The role
+
+    private func advance(to role: ClusterRole, then next: Completion) {
+        if let reason = Capabilities.snapshots.refusal(by: port.ring.members) { return next(.refusal(reason)) }
+        port.advance(to: role)
+        next(.role(port.ring.role))
+    }
+
+    private func promote(then next: @escaping Completion) {
+        perform(.standby(.readRecord)) { answer in
+            guard case .record(let record) = answer else { return next(answer) }
+            guard record?.isPromoted == true || port.ring.role == .promoted else {
+                return next(.refusal("the record of the standby is not promoted yet"))
+            }
+            perform(.standby(.close)) { closed in
+                if closed == .done { close(port.databases[...], then: next) } else { next(closed) }
+            }
+        }
+    }
+
+    /// Closes databases, and then lets clients in. One that has lost its mark takes no follower's write either.
+    private func close(_ databases: ArraySlice<ByteBuffer>, then next: @escaping Completion) {
+        guard let group = databases.first else { return advance(to: .promoted, then: next) }
+        let closing = MirrorProgram(point: StandbyMark.closed, work: .write([], draft: nil))
+        closing.send(to: group, through: port) { answer in
+            if case .failed(let failure) = answer, failure.kind != .damaged { return next(answer) }
+            close(databases.dropFirst(), then: next)
+        }
+    }
+
+    // MARK: - Following
+
+    private func follow(_ work: ApplyRequest.Work, at point: Int, then next: @escaping Completion) {
+        // This precedes the check of the point, and so each delete that comes after that point.
+        let generation = port.generation
+        check(point, else: next) { record in
+            serve(work, at: UInt64(point), by: record.actor, under: generation) { answer in
+                guard case .failed(let failure) = answer, failure.kind == .refused else { return next(answer) }
+                // If a mark has refused it, the record has moved on.
+                check(point, else: next) { _ in next(answer) }
+            }
+        }
+    }
+
+    private func check(_ point: Int, else fail: @escaping Completion, then next: @escaping (StandbyRecord) -> Void) {
+        perform(.standby(.readRecord)) { answer in
+            guard case .record(let record) = answer else { return fail(answer) }
+            guard let record, record.applying?.number == point, port.ring.role == .standby else {
+                return fail(.failed(ApplyFailure(.overtaken, "the standby is not applying point \(point)")))
+            }
+            next(record)
+        }
+    }
+
+    private func serve(
+        _ work: ApplyRequest.Work, at point: UInt64, by actor: ActorID, under generation: ReapGeneration,
+        then next: @escaping Completion
+    ) {
+        switch work {
+        case .listTables: perform(.list, then: next)
+        case .draft(let draft): serve(draft, at: point, then: next)
+        case .changeTable(let table, let rows):
+            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
+            let changes: [StandbyRequest.Change] = rows.map { (key: $0.key, value: $0.value) }
+            perform(.standby(.change(table, changes, point: point)), then: next)
+        case .removeTable(let name): perform(.standby(.remove(table: name, point: point)), then: next)
+        case .database(let number, let work):
+            guard port.databases.indices.contains(number) else {
+                return next(.refusal("database \(number) does not exist"))
+            }
+            MirrorProgram(point: point, work: work).send(to: port.databases[number], through: port, then: next)
+        case .listKeys(let request): port.list(request) { next(.keys($0)) }
+        case .mergeKeys(var request):
+            guard case .merge(let entries, _) = request.operation else { return next(.refusal("it is not a merge")) }
+            let own = entries.map { TransferEntry(key: $0.key, object: $0.object.reissued(by: actor, inRound: point)) }
+            request.operation = .merge(own, readUnder: PlantedBug.lateMergeIsStampedAnew.isPlanted ? nil : generation)
+            // A repetition checks its point again, under a later generation.
+            port.merge(request) { next(.merged($0 == .tooOld ? .busy : $0)) }
+        }
+    }
+
+    // MARK: - Tables
+
+    /// Serves a request about the draft of a follower at some point, or about that of a restore.
+    private func serve(_ draft: ApplyRequest.TableDraft, at point: UInt64?, then next: @escaping Completion) {
+        let request: DraftRequest
+        switch draft {
+        case .lookUp(let table): return perform(.describe(table, withSizes: false), then: next)
+        case .findSource(let table): request = .findSource(table: table)
+        case .begin(let table):
+            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
+            request = .begin(table.definition)
+        case .load(let name, let items): request = .loadPacked(name, items)
+        case .install(let name, let count, let source, _) where point != nil:
+            request = .install(name, itemCount: count, source: source) { _ in }
+        case .install(let name, let count, let source, let replaced):
+            request = .install(name, itemCount: count, source: source, DraftRules.consent { $0.schema.id == replaced })
+        case .discard(let name): request = .discard(name)
+        }
+        guard let point else { return perform(.draft(request), then: next) }
+        perform(.standby(.draft(request, point: point)), then: next)
+    }
+
+    private func perform(_ request: TableRequest, then next: @escaping Completion) {
+        port.perform(request) { next(Self.answer(for: $0)) }
+    }
+
+    private static func answer(for outcome: TableOutcome) -> ApplyAnswer {
+        switch outcome {
+        case .success(.draft(.done)), .success(.standby(.done)): return .done
+        case .success(.draft(.source(let source))): return .source(source)
+        case .success(.draft(.begun(let name))): return .begun(draft: name.id)
+        case .success(.names(let names)): return .names(names)
+        case .success(.table(let table, _)): return .table(table)
+        case .success(.standby(.needsLoad)):
+            return .failed(ApplyFailure(.needsLoad, "the standby does not have the table with this schema"))
+        case .success(.standby(.record(nil))): return .record(nil)
+        case .success(.standby(.record(let bytes?))):
+            guard let record = try? StandbyRecord(packed: bytes) else {
+                return .refusal("this node cannot read the record of the standby: upgrade it")
+            }
+            return .record(record)
+        case .success: return .failed(.malformed)
+        case .failure(.notFound): return .table(nil)
+        case .failure(let failure): return .failed(ApplyFailure(failure))
+        }
+    }
+}

@@ -1,0 +1,22 @@
+import Backup
+import Causality
+import GroupSnapshots
+import KeyQueries
+import Ring
+import StateMachines
+import TableEngine
+
+/// The port from an ``ApplyDesk`` to its node, behind the gate.
+package protocol ApplyPort: GroupPort {
+    /// The ring and the generation of the node's latest view.
+    var ring: HashRing { get }
+    var generation: ReapGeneration { get }
+    /// The names of the groups of the databases, by their numbers.
+    var databases: [ByteBuffer] { get }
+
+    /// Begins to move the cluster to a later role.
+    func advance(to role: ClusterRole)
+    func perform(_ request: TableRequest, then next: @escaping (TableOutcome) -> Void)
+    func list(_ request: RangeRequest, then next: @escaping (QueryAnswer) -> Void)
+    func merge(_ request: BackupRequest, then next: @escaping (BackupResponse) -> Void)
+}
