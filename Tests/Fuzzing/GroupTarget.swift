@@ -18,6 +18,7 @@ extension FuzzTarget {
             try rows.set(program, to: ByteBuffer(repeating: 0, count: 10_000))
             try rows.set(program, to: program)
             try rows.pin(as: 1)
+            try rows.pin(as: 2, for: .archive(term: 1))
             return ProgramEnd(program)
         }
         while !events.isEmpty {

@@ -57,6 +57,33 @@ import Testing
         try check(head, is: golden, encode: { head in { $0 = head.encoded } }, decode: { try GroupHead(decoding: $0) })
     }
 
+    @Test func `a head with snapshot pins has these bytes`() throws {
+        var head = GroupHead(id: 9, version: 3)
+        head.trees.root = Page(rows: PackedRows(key: bytes("a"), value: bytes("1")))
+        head.trees.copies = [
+            GroupTrees.Copy(id: 4, pinnedVersion: nil, root: Page()),
+            GroupTrees.Copy(id: 5, pinnedVersion: 1, root: Page()),
+            GroupTrees.Copy(
+                id: 6, pinnedVersion: 1, root: Page(),
+                record: PinRecord(holder: .reader, state: .changed, rewrittenBytes: 9)),
+            try head.trees.makePin(as: 7, for: .archive(term: 8), version: 2, releasedTerm: 0),
+        ]
+        var flush = Flush(head: 9, version: 3, firstNumber: 6, cache: PageCache(byteLimit: 0))
+        flush.addPages(below: &head.trees.copies[3].root)
+        let golden = """
+            02 0000000000000009 03 01 00 08 0001 00000001 61 31 00 01 00 00 00 04 \
+            0000000000000004 00 01 00 00 00 \
+            0000000000000005 02 01 00 00 00 00 \
+            0000000000000006 02 01 00 00 00 01 00 01 09 \
+            0000000000000007 03 01 01 00 01 00 0000000000000009 03 0000000000000006 73ec4f88ecf55186 08 01 \
+            01 01 08 00 00 \
+            00
+            """
+        try check(head, is: golden, encode: { head in { $0 = head.encoded } }, decode: { try GroupHead(decoding: $0) })
+        #expect(try GroupHead.outline(of: head.encoded) == Page())
+        #expect(KeptState(head: head.encoded) { _ in nil }?.portion(from: ByteBuffer())?.rows.readableBytes == 4)
+    }
+
     @Test func `the loss mark and the stand-in for a lost head have these bytes`() throws {
         var mark = ByteBuffer()
         mark.writeMultipleIntegers(0xf9c1_6e0b_a753_d28e as UInt64, 0x84b7_1fe6_3c90_5ad4 as UInt64)

@@ -78,12 +78,14 @@ import Testing
 
     @Test func `a silent session ends once it is no longer spared`() {
         let head = Batches().head
+        var limits = GroupLimits()
+        limits.leaseTicks = 4
         var leases = Leases()
         leases.spareSessions(ticks: 8)
         for _ in 0..<7 { leases.tick(with: head, limit: 4) }
-        #expect(leases.expired(in: head, limit: 4) == [])
+        #expect(leases.expired(in: head, limits: limits) == [])
         leases.tick(with: head, limit: 4)
-        #expect(leases.expired(in: head, limit: 4) == [1])
+        #expect(leases.expired(in: head, limits: limits) == [1])
     }
 
     @Test func `a waiter is not in doubt if it meets a frozen runner after its node's session has ended`() {

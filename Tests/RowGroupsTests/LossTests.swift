@@ -23,6 +23,12 @@ import Testing
         #expect(nodes.send("get 7").text == "0123456789")
     }
 
+    @Test(arguments: ["snap 1", "snap 1 1"])
+    func `a snapshot pin does not give up a lost head`(program: String) {
+        nodes.send("get a")
+        #expect(nodes.send(program).text == "not applied: damaged" && nodes.isHeadLost)
+    }
+
     @Test func `a group without its head is cleared under a new ID, and its pages go`() throws {
         let old = try KnownHead(decoding: nodes.head).head?.id
         nodes.send("clear, set a 1")

@@ -36,6 +36,22 @@ final class Nodes {
 
     var isAtRest: Bool { planes.allSatisfy { $0.nextDeadline == nil } }
 
+    /// Whether the store has exactly the pages that the head names.
+    var hasExactPages: Bool {
+        guard let census = try? GroupCensus(head: head, load: { pages[$0] }) else { return false }
+        return census.missing.isEmpty && census.present.count == pages.count
+    }
+
+    /// Sends programs that run in one batch, and returns their outcomes.
+    @discardableResult
+    func send(together programs: [String]) -> [String] {
+        holding.append("0 runs")
+        for program in ["get a"] + programs { send(program) }
+        holding.removeLast()
+        settle()
+        return outcomes.suffix(programs.count).map(\.text)
+    }
+
     static func id(_ node: Int) -> NodeID { NodeID(high: 1, low: UInt64(node)) }
 
     /// Sends a request, and returns its outcome if it has one at once.
@@ -47,7 +63,8 @@ final class Nodes {
         -> GroupOutcome?
     {
         var request = GroupRequest(
-            program: bytes(program), isRead: program.hasPrefix("get"), patience: .seconds(patience), outlasts: outlasts)
+            program: bytes(program), isRead: ["get", "pins"].contains(where: program.hasPrefix),
+            patience: .seconds(patience), outlasts: outlasts)
         request.isDeferred = isDeferred
         outcomes.append(nil)
         tell(node, .requested(request, group: group, client: UInt64(outcomes.count - 1)))
@@ -173,6 +190,15 @@ final class Nodes {
             case "cut": try rows.remove(.all)
             case "clear": try rows.clear()
             case "pin": try rows.pin(as: UInt64(number))
+            case "snap":
+                try rows.pin(as: UInt64(number), for: UInt64(words[2]).map { .archive(term: $0) } ?? .reader)
+            case "pins":
+                output = bytes(rows.snapshotPins.map { "\($0.id)\($0.isCurrent ? "=" : "")" }.joined(separator: " "))
+            case "release": try rows.release(UInt64(number))
+            case "hold": rows.holdWrites(for: UInt64(number))
+            case "freeze": rows.holdWrites(for: 0, upTo: .seconds(number))
+            case "unhold": rows.endHold(of: UInt64(number))
+            case "giveUp": try rows.giveUp([])
             case "draft": try rows.beginDraft(as: UInt64(number))
             case "select": try rows.select(UInt64(number))
             case "install": try rows.install(draft: UInt64(number))

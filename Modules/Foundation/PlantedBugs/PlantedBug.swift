@@ -399,6 +399,20 @@
     case sweepIgnoresPins
     /// A sweep deletes what a restore has written so far.
     case sweepIgnoresDrafts
+    /// A snapshot pin stays current after a write that follows it in the same batch.
+    case pinMissesWriteOfItsBatch
+    /// A comparison of two trees skips the changes that are buffered above a shared subtree.
+    case comparisonSkipsBuffers
+    /// The end of a pin frees pages that an earlier pin has.
+    case endOfPinIgnoresEarlierPin
+    /// The end of a pin frees pages that a later pin has.
+    case endOfPinIgnoresLaterPin
+    /// A runner forgets an idle group before its archive pins have run out (tikv/tikv#17316).
+    case stoppedArchiveKeepsPins
+    /// Archive pins keep their garbage although the owners have no room.
+    case fullDiskKeepsPins
+    /// Each further snapshot prolongs the hold on writes.
+    case holdsAddUp
     /// A member that is behind deletes the pages of its last whole state like any others.
     case keptPagesAreDeleted
     /// A member takes a head for whole if it has its top page.

@@ -9,8 +9,9 @@ package struct GroupLimits: Sendable {
     package static let largestMessageBytes: Int = 144 << 20
     /// The requests for one group that a sender or a runner has at a time.
     static let requests: Int = 16_384
-    /// The pins and drafts of a group.
+    /// The pins and drafts of a group, besides those of the archive.
     static let copies: Int = 4
+    static let archivePins: Int = 3
     /// The pages that are written or deleted at a time.
     static let pagesInFlight: Int = 16
 
@@ -40,6 +41,10 @@ package struct GroupLimits: Sendable {
     package var allowanceBytes: Int = 32 << 10
     package var sessions: Int = 256
     package var cacheBytes: Int = 32 << 20
+    /// The pages that one comparison with a pin opens, and the rows that it looks up, because clients wait meanwhile.
+    package var comparisonSteps: Int = 256
+    /// The rewritten pages that an archive pin may keep, or half of its size if that is more.
+    package var archivePinBytes: Int = 256 << 20
 
     /// The unit of the times below. They are counted in ticks, so that a node which was paused does not blame others.
     package var tick: Duration = .milliseconds(250)
@@ -47,6 +52,8 @@ package struct GroupLimits: Sendable {
     package var silenceTicks: Int = 6
     /// How long an unused session, pin or draft lasts.
     package var leaseTicks: Int = 240
+    /// The same for an archive pin, which has to outlast a change of the archiver and a short outage of the bucket.
+    package var archiveLeaseTicks: Int = 3600
     /// How long a full sweep waits, so that it serves several reasons at once.
     package var sweepTicks: Int = 40
 

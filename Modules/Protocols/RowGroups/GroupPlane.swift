@@ -8,7 +8,7 @@ package struct GroupPlane: StateMachine {
         var sender: GroupSender
         var runner: GroupRunner = GroupRunner()
         var nextTick: Instant
-        /// The ticks since the last request or question.
+        /// The ticks since the last request, question or archive pin.
         var idleTicks: Int = 0
 
         var isIdle: Bool { sender.isIdle && runner.isIdle }
@@ -59,7 +59,7 @@ package struct GroupPlane: StateMachine {
             change(groups.id(at: index)) { group, context in
                 guard group.nextTick <= now else { return }
                 group.nextTick = now.advanced(by: context.limits.tick)
-                group.idleTicks += 1
+                group.idleTicks = group.runner.watchesArchivePins ? 0 : group.idleTicks + 1
                 group.sender.tick(&context)
                 group.runner.tick(&context)
             }

@@ -1,26 +1,22 @@
 import StateMachines
-
-/// The trees of a group.
-struct GroupTrees: Equatable, Sendable {
-    /// A tree beside the group's own, which lasts while it is used.
-    struct Copy: Equatable, Sendable {
-        let id: UInt64
-        /// For a pin, the last version whose pages it can share with the group's own tree; `nil` for a draft.
-        let pinnedVersion: UInt64?
-        var root: Page
-    }
-
-    var root: Page = Page()
-    var copies: [Copy] = []
-    /// The outputs for which the receipts have no room.
-    var outputs: Page = Page()
-
-    var tops: [PageReference] { ([root, outputs] + copies.map(\.root)).flatMap(\.children).compactMap(\.reference) }
-}
+import WireFormat
 
 /// The value of a group's register.
 struct GroupHead: Equatable, Sendable {
-    private static let format: UInt8 = 1
+    private enum Format: UInt8 {
+        case plain = 1
+        /// Only a head with a snapshot pin has it, because release 0.5 cannot read it.
+        case withSnapshotPins = 2
+
+        init(of trees: GroupTrees) { self = trees.copies.contains { $0.record != nil } ? .withSnapshotPins : .plain }
+
+        init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+            guard let format = Format(rawValue: try buffer.decodeInteger(as: UInt8.self, "format")) else {
+                throw .invalid("format")
+            }
+            self = format
+        }
+    }
 
     /// A random number, which tells this head from those that the group had before it was last empty, or lost
     /// rows.
@@ -49,16 +45,20 @@ extension GroupHead {
             guard root.children.count <= 1 else { throw .invalid("root") }
             return root
         }
-        guard try buffer.decodeInteger(as: UInt8.self, "format") == Self.format else { throw .invalid("format") }
+        let format = try Format(decoding: &buffer)
         id = try buffer.decodeInteger(as: UInt64.self, "head")
         version = UInt64(try buffer.decodeCount(limit: 1 << 62, "version"))
         (trees.root, trees.outputs) = try (decodeRoot(), decodeRoot())
-        for _ in 0..<(try buffer.decodeCount(limit: GroupLimits.copies, "copies")) {
+        for _ in 0..<(try buffer.decodeCount(limit: GroupLimits.copies + GroupLimits.archivePins, "copies")) {
             let id: UInt64 = try buffer.decodeInteger(as: UInt64.self, "copy")
             let pinned: UInt64 = try buffer.decodeVarint("pin")
-            trees.copies.append(
-                GroupTrees.Copy(id: id, pinnedVersion: pinned == 0 ? nil : pinned - 1, root: try decodeRoot()))
+            var copy = GroupTrees.Copy(id: id, pinnedVersion: pinned == 0 ? nil : pinned - 1, root: try decodeRoot())
+            if format == .withSnapshotPins, pinned > 0, try buffer.decodeFlag("record") {
+                copy.record = try PinRecord(decoding: &buffer)
+            }
+            do { try trees.add(copy) } catch { throw .invalid("copies") }
         }
+        guard format == Format(of: trees) else { throw .invalid("format") }
         sessions = try Sessions(decoding: &buffer)
         try buffer.decodeEnd("head")
     }
@@ -66,7 +66,7 @@ extension GroupHead {
     /// Returns the root of an encoded head without its rows, in a time that does not depend on them.
     static func outline(of bytes: ByteBuffer) throws(DecodingFailure) -> Page {
         var buffer: ByteBuffer = bytes
-        guard try buffer.decodeInteger(as: UInt8.self, "format") == format else { throw .invalid("format") }
+        _ = try Format(decoding: &buffer)
         _ = try buffer.decodeInteger(as: UInt64.self, "head")
         _ = try buffer.decodeVarint("version")
         return try Page(decoding: &buffer, skipsRows: true)
@@ -74,7 +74,8 @@ extension GroupHead {
 
     var encoded: ByteBuffer {
         var buffer: ByteBuffer = ByteBuffer(capacity: trees.root.rows.bytes.readableBytes + 512)
-        buffer.writeMultipleIntegers(Self.format, id)
+        let format = Format(of: trees)
+        buffer.writeMultipleIntegers(format.rawValue, id)
         buffer.writeVarint(version)
         trees.root.encode(into: &buffer)
         trees.outputs.encode(into: &buffer)
@@ -83,6 +84,8 @@ extension GroupHead {
             buffer.writeInteger(copy.id)
             buffer.writeVarint(copy.pinnedVersion.map { $0 + 1 } ?? 0)
             copy.root.encode(into: &buffer)
+            if format == .withSnapshotPins, copy.pinnedVersion != nil { buffer.writeFlag(copy.record != nil) }
+            copy.record?.encode(into: &buffer)
         }
         sessions.encode(into: &buffer)
         return buffer
@@ -99,6 +102,7 @@ final class KnownHead: Sendable {
 
     /// Whether the register's value is lost, and the head is a stand-in that only its runner has.
     var isLost: Bool { bytes == nil && head != nil }
+    var archivePins: [GroupTrees.Copy] { head?.trees.copies.filter(\.isArchivePin) ?? [] }
 
     init(standIn: GroupHead) {
         head = standIn

@@ -7,6 +7,8 @@ struct Execution {
     private var head: GroupHead
     private var hasWritten: Bool
     private var hasGrown: Bool = false
+    /// It stays set for the rest of the batch, so that no write passes a held one.
+    private var areWritesHeld: Bool
     private var proposal: BatchResult.Proposal
     private var generator: SeededGenerator
     private let batch: GroupBatch
@@ -21,6 +23,7 @@ struct Execution {
         self.batch = batch
         self.reader = reader
         self.interpreter = interpreter
+        areWritesHeld = batch.areWritesHeld
         generator = SeededGenerator(seed: batch.seed)
         let id: UInt64 = PlantedBug.headIDRepeats.isPlanted ? 0 : generator.next()
         head = batch.base.head ?? GroupHead(id: id)
@@ -54,7 +57,7 @@ struct Execution {
             changeLargeOutputs { try $0.remove(before, keeping: Set(after)) }
         }
         head.version += 1
-        for replaced in proposal.garbage { batch.cache.remove(replaced.page) }
+        for replaced in proposal.garbage + proposal.outputGarbage { batch.cache.remove(replaced.page) }
         var flush: Flush = Flush(
             head: head.id, version: head.version, firstNumber: generator.next(), cache: batch.cache)
         flush.addPages(below: &head.trees.root)
@@ -70,6 +73,7 @@ struct Execution {
     }
 
     private mutating func runWaiter() -> Bool {
+        guard !areWritesHeld else { return false }
         let woken: (job: Job, key: ByteBuffer)? = proposal.room.wakeNext { [reader, root = head.trees.root] key in
             // If the row cannot be read, the program finds that out too.
             do { return try reader.value(for: key, in: root) != nil } catch { return true }
@@ -112,12 +116,17 @@ struct Execution {
         return head.sessions.receiptCount < GroupLimits.requests - 1 ? nil : .declined(.busy)
     }
 
-    /// Runs a program, and returns its answer; `nil` if it waits.
+    /// Runs a program, and returns its answer; `nil` if it waits or is held.
     private mutating func run(_ attempt: GroupQuestion.Attempt, of job: Job, wokenBy key: ByteBuffer?) -> GroupAnswer
         .Kind?
     {
         var (end, rows): (ProgramEnd, GroupRows)
-        do { (end, rows) = try step(attempt.program, after: 0, wokenBy: key) } catch { return .failed(error) }
+        do {
+            guard let first = try step(attempt.program, after: 0, wokenBy: key) else { return hold(job) }
+            (end, rows) = first
+        } catch {
+            return .failed(error)
+        }
         guard end.awaited.isEmpty else {
             guard attempt.patience > .zero else { return .done(end.output, hasReceipt: false) }
             proposal.room.add(
@@ -131,6 +140,8 @@ struct Execution {
                 keep(rows)
                 needsReceipt = true
             }
+            // Otherwise the jobs behind this one could be held twice.
+            if key == nil, !job.wasHeld { adopt(rows.holdRequests) }
             guard key == nil, let rest = end.rest else { break }
             while hasRoom, runWaiter() {}
             guard hasRoom, let next = try? step(rest, after: output.readableBytes, wokenBy: nil),
@@ -147,15 +158,32 @@ struct Execution {
         return .done(output, hasReceipt: needsReceipt)
     }
 
-    /// Runs one step of a program, behind some bytes of output.
+    private mutating func hold(_ job: Job) -> GroupAnswer.Kind? {
+        guard job.attempt?.ticket != nil else { return .needsTicket }
+        var held = job
+        held.wasHeld = true
+        proposal.heldJobs.append(held)
+        return nil
+    }
+
+    private mutating func adopt(_ requests: [WriteHold.Request]) {
+        for request in requests {
+            proposal.holdRequests.append(request)
+            if request.duration != nil { areWritesHeld = true }
+        }
+    }
+
+    /// Runs one step of a program, behind some bytes of output. Returns `nil` if it is held.
     private mutating func step(_ program: ByteBuffer, after outputBytes: Int, wokenBy key: ByteBuffer?)
-        throws(GroupFailure) -> (end: ProgramEnd, rows: GroupRows)
+        throws(GroupFailure) -> (end: ProgramEnd, rows: GroupRows)?
     {
         let rows: GroupRows = openRows(wokenBy: key)
         rows.isStoreFull = batch.shortage != nil
-        let end: ProgramEnd
-        do { end = try interpreter(program, rows) } catch { throw firstFailure(of: rows) ?? error }
+        rows.areWritesHeld = areWritesHeld
+        let result = Result { () throws(GroupFailure) in try interpreter(program, rows) }
+        if rows.isHeld { return nil }
         if let failure = firstFailure(of: rows) { throw failure }
+        let end = try result.get()
         guard outputBytes + end.output.readableBytes <= batch.limits.messageBytes else {
             throw .tooLarge("the reply", limit: batch.limits.messageBytes)
         }
@@ -190,13 +218,16 @@ struct Execution {
         let outputs: LargeOutputs = openLargeOutputs()
         guard (try? change(outputs)) != nil else { return }
         head.trees.outputs = outputs.rows.trees.root
-        proposal.garbage += outputs.rows.editor.garbage
+        proposal.outputGarbage += outputs.rows.editor.garbage
     }
 
     /// Clears a tree that has only removals and what they hide, so that an empty group ends without a trace.
     private mutating func dropPagesWithoutRows() {
         let rows: GroupRows = openRows()
-        if (try? rows.rows(in: .all, limit: 1))?.isEmpty == true, (try? rows.clear()) != nil { keep(rows) }
+        guard (try? rows.rows(in: .all, limit: 1))?.isEmpty == true, (try? rows.clear()) != nil else { return }
+        // No row has changed, so the pins stay current.
+        head.trees.root = rows.trees.root
+        proposal.garbage += rows.editor.garbage
     }
 
     private mutating func openRows(wokenBy key: ByteBuffer? = nil) -> GroupRows {
@@ -207,6 +238,7 @@ struct Execution {
 
     private mutating func keep(_ rows: GroupRows) {
         (head.trees, hasWritten) = (rows.trees, true)
+        head.trees.chargePins(for: rows.editor.garbage)
         if rows.breaksHistory { head.id = generator.next() }
         if rows.growth > 0 { hasGrown = true }
         byteCount += rows.editor.byteCount

@@ -25,6 +25,7 @@ package struct GroupBatch: Sendable {
     var ledger: ReserveLedger = ReserveLedger()
     /// See ``OwnersRoom/doubted``.
     var doubted: [ReservePart?] = []
+    var areWritesHeld: Bool = false
     var fetched: FetchedPages = FetchedPages()
 
     /// Runs the programs.
@@ -57,9 +58,14 @@ package struct BatchResult: Sendable {
         var next: KnownHead?
         var pages: [(name: PageName, bytes: ByteBuffer)] = []
         var garbage: [Garbage] = []
+        /// That of the large outputs, which no pin shares.
+        var outputGarbage: [Garbage] = []
         var answers: [(job: Job, answer: GroupAnswer.Kind)] = []
         /// The number of the batch's jobs that have run.
         var jobCount: Int = 0
+        /// Those among them that have to run again after the hold.
+        var heldJobs: [Job] = []
+        var holdRequests: [WriteHold.Request] = []
         var room: WaitingRoom
         var usedCopies: [UInt64] = []
         var ledger: ReserveLedger = ReserveLedger()

@@ -54,6 +54,10 @@ package final class GroupRows {
     private(set) var usedCopies: [UInt64] = []
     /// Whether rows were given up, so that the head needs a new ID.
     private(set) var breaksHistory: Bool = false
+    /// Whether the runner holds back writes, and whether that has stopped the program.
+    var areWritesHeld: Bool = false
+    private(set) var isHeld: Bool = false
+    private(set) var holdRequests: [WriteHold.Request] = []
 
     private let version: UInt64
     private let reader: PageReader
@@ -62,6 +66,7 @@ package final class GroupRows {
     private var selected: Int?
     /// A range in which the last scan has passed many removals, and no row.
     private var gap: KeyRange?
+    private var releasedTerm: UInt64 = 0
 
     init(
         _ trees: GroupTrees, version: UInt64, reader: PageReader, limits: GroupLimits, wakingKey: ByteBuffer? = nil,
@@ -171,7 +176,7 @@ package final class GroupRows {
         guard first.count > Self.smallRange || byteCount >= byteLimit else {
             try change { root throws(GroupFailure) in try editor.remove(first, of: range, in: &root) }
             growth -= byteCount
-            for row in first { noteWrite(of: row.key) }
+            for row in first { try noteWrite(of: row.key) }
             return first
         }
         let before: Int = root.byteCount
@@ -206,8 +211,7 @@ package final class GroupRows {
         for lost in gaps where lost.contains(lost.start) {
             try change { root throws(GroupFailure) in try editor.close(lost, in: &root) }
         }
-        hasWritten = true
-        writtenKeys = nil
+        try noteWrite(of: nil)
         breaksHistory = true
     }
 
@@ -231,6 +235,41 @@ package final class GroupRows {
         try add(GroupTrees.Copy(id: id, pinnedVersion: version, root: trees.root))
     }
 
+    /// Makes a snapshot pin, under a random ID. All members must have the capability `snapshots`.
+    ///
+    /// It fails as `damaged` if the head is lost, and as `busy` without a free slot. An archive pin also fails as
+    /// `full`, and as `invalid` if the program has found one with a higher term.
+    package func pin(as id: UInt64, for holder: PinHolder) throws(GroupFailure) {
+        try attempt { () throws(GroupFailure) in
+            if isStoreFull, holder != .reader { throw GroupFailure(.full, "the owners have no room for a pin") }
+            try add(trees.makePin(as: id, for: holder, version: version, releasedTerm: releasedTerm))
+        }
+    }
+
+    /// The snapshot pins, the oldest first. Reading them renews no lease.
+    package var snapshotPins: [SnapshotPin] { trees.snapshotPins }
+
+    /// Asks the runner to hold back later writes to the group's own rows, for a short time. This is not a write.
+    package func holdWrites(for attempt: UInt64, upTo duration: Duration = .milliseconds(150)) {
+        holdRequests.append(WriteHold.Request(attempt: attempt, duration: duration))
+    }
+
+    package func endHold(of attempt: UInt64) { holdRequests.append(WriteHold.Request(attempt: attempt, duration: nil)) }
+
+    /// Passes, in order, each key whose row differs from that in a pin, with its value, or `nil` if it was removed.
+    ///
+    /// - Returns: The key at which to go on, if the function has returned false or the comparison has done its share of
+    ///   work. It follows the start of the range, and all keys that were passed.
+    package func changes(
+        in range: KeyRange, since pin: UInt64, while goesOn: (ByteBuffer, ByteBuffer?) throws(GroupFailure) -> Bool
+    ) throws(GroupFailure) -> ByteBuffer? {
+        let pinned = try trees.copies[index(of: pin)].root
+        var comparison = TreeComparison(reader: reader, limits: limits)
+        return try attempt { () throws(GroupFailure) in
+            try comparison.run(in: range, from: pinned, to: root, visit: goesOn)
+        }
+    }
+
     /// Adds an empty tree for later programs to fill, under a random ID.
     package func beginDraft(as id: UInt64) throws(GroupFailure) {
         try add(GroupTrees.Copy(id: id, pinnedVersion: nil, root: Page()))
@@ -248,12 +287,13 @@ package final class GroupRows {
         guard trees.copies[index].pinnedVersion == nil else { throw fail(Self.pinIsFixed) }
         try select(nil)
         try clear()
-        trees.root = trees.copies.remove(at: index).root
+        trees.installDraft(at: index)
     }
 
     /// Ends a pin or a draft, and selects the group's own rows.
     package func release(_ id: UInt64) throws(GroupFailure) {
-        trees.copies.remove(at: try index(of: id))
+        let ended = trees.copies.remove(at: try index(of: id))
+        releasedTerm = max(releasedTerm, ended.archiveTerm ?? 0)
         hasWritten = true
         try select(nil)
     }
@@ -261,13 +301,7 @@ package final class GroupRows {
     private static let pinIsFixed: GroupFailure = GroupFailure(.invalid, "a pin can only be read")
 
     private func add(_ copy: GroupTrees.Copy) throws(GroupFailure) {
-        guard !trees.copies.contains(where: { $0.id == copy.id }) else {
-            throw fail(GroupFailure(.invalid, "the group has a pin or a draft with this ID"))
-        }
-        guard trees.copies.count < GroupLimits.copies else {
-            throw fail(GroupFailure(.busy, "too many backups, exports, restores and imports use it: try again later"))
-        }
-        trees.copies.append(copy)
+        try attempt { () throws(GroupFailure) in try trees.add(copy) }
         hasWritten = true
     }
 
@@ -288,21 +322,24 @@ package final class GroupRows {
         guard value != nil || earlier != nil else { return nil }
         func size(_ value: ByteBuffer?) -> Int { value.map { key.readableBytes + $0.readableBytes } ?? 0 }
         growth += size(value) - size(earlier)
-        noteWrite(of: key)
+        try noteWrite(of: key)
         return earlier
     }
 
-    private func noteWrite(of key: ByteBuffer) {
+    /// Notes that a row was written; with `nil`, that any may have been.
+    private func noteWrite(of key: ByteBuffer?) throws(GroupFailure) {
         hasWritten = true
         guard selected == nil else { return }
+        isHeld = areWritesHeld
+        if isHeld { throw fail(.occupied) }
         if writtenKeys?.count == Self.notedKeys { writtenKeys = nil }
-        writtenKeys?.append(key)
+        if let key { writtenKeys?.append(key) } else { writtenKeys = nil }
+        trees.outdatePins(after: version)
     }
 
     private func cut(_ range: KeyRange) throws(GroupFailure) {
         try change { root throws(GroupFailure) in try editor.remove(range, in: &root) }
-        hasWritten = true
-        if selected == nil { writtenKeys = nil }
+        try noteWrite(of: nil)
     }
 
     private func change<Value>(_ body: (inout Page) throws(GroupFailure) -> Value) throws(GroupFailure) -> Value {

@@ -1,6 +1,7 @@
 import StateMachines
 
-/// A group in one process, without replicas or a disk, on which programs can be tested.
+/// A group in one process, without replicas or a disk, on which programs can be tested. It holds back no writes,
+/// and its pins do not run out.
 package struct IdealGroup {
     private var trees: GroupTrees = GroupTrees()
     private let cache: PageCache = PageCache(byteLimit: 0)

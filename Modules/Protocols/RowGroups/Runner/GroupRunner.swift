@@ -17,7 +17,7 @@ struct GroupRunner {
     /// The last job that had arrived when the head was read.
     private var freshSerial: UInt64 = 0
     private var commit: Commit?
-    /// Jobs stay in the queue and in the room until their batch is over.
+    /// Jobs stay in the queue and in the room until their batch is over. Held jobs are at the front.
     private var queue: [Job] = []
     private var room: WaitingRoom = WaitingRoom()
     /// When a batch begins, if there are only deferred jobs.
@@ -32,9 +32,19 @@ struct GroupRunner {
     private var lostNodes: Set<NodeID> = []
     private var hasTicked: Bool = false
     private var owners: OwnersRoom = OwnersRoom()
+    private var probe: RoomProbe = RoomProbe()
+    private var hold: WriteHold = WriteHold()
 
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
-    var nextDeadline: Instant? { commit == nil ? room.alarm.orEarlier(endOfDeferral) : nil }
+    var nextDeadline: Instant? { commit == nil ? room.alarm.orEarlier(endOfDeferral).orEarlier(hold.end) : nil }
+
+    /// Whether it has to stay even without work, to end archive pins that nobody uses any more.
+    var watchesArchivePins: Bool {
+        isPreferred && known?.archivePins.isEmpty == false && !PlantedBug.stoppedArchiveKeepsPins.isPlanted
+    }
+
+    /// The place in the queue at which a batch begins.
+    private var firstDueJob: Int { hold.isActive ? queue.prefix(while: \.wasHeld).count : 0 }
 
     mutating func handle(_ question: GroupQuestion, of caller: GroupCaller, _ context: inout GroupContext) {
         leases.use(question.sender)
@@ -65,6 +75,12 @@ struct GroupRunner {
 
     mutating func handle(_ result: StoreResult, of call: UInt64, _ context: inout GroupContext) {
         sweeper.handle(result, of: call)
+        if let page = probe.end(call) {
+            sweeper.discard([page])
+            if case .failed(let failure, _) = result, failure.kind == .full {
+                _ = owners.noteRefusal(failure, of: nil, forTicks: context.limits.silenceTicks)
+            }
+        }
         if case .written = result, commit?.awaits(call) == true { activity.noteProgress() }
         if let outcome = commit?.handle(result, of: call, &context) { finish(outcome, &context) }
     }
@@ -76,6 +92,7 @@ struct GroupRunner {
         leases.tick(with: known?.head, limit: context.limits.leaseTicks)
         if context.isMemberMissing { leases.spareSessions(ticks: context.limits.leaseTicks) }
         sweeper.tick()
+        if isPreferred { probe.tick(with: known?.head, &context) }
     }
 
     /// Does what the time and the events so far allow. Call it after each event.
@@ -84,30 +101,39 @@ struct GroupRunner {
         if PlantedBug.sweepUsesEarlierHead.isPlanted, sweeper.needsSwap { sweeper.mark(from: known?.head) }
         guard commit == nil else { return }
         dismissJobs(&context)
-        endOfDeferral = deferral(at: context.now)
+        hold.expire(at: context.now)
+        let jobs: ArraySlice<Job> = queue[firstDueJob...].prefix(Self.batchJobs)
+        endOfDeferral = deferral(of: jobs, at: context.now)
         guard !owners.isPaused else { return }
+        if owners.seekRoom(), let pins = known?.archivePins, !pins.isEmpty, !PlantedBug.fullDiskKeepsPins.isPlanted {
+            // The batch has no jobs, because their pages may not fit before these pins have gone.
+            return begin([], GroupBatch.Chores(expired: pins.map(\.id)), isFresh: false, &context)
+        }
         var chores: GroupBatch.Chores = GroupBatch.Chores(acknowledged: acknowledged, isForSweep: sweeper.needsSwap)
-        if hasTicked, isPreferred { chores.expired = leases.expired(in: known?.head, limit: context.limits.leaseTicks) }
+        if hasTicked, isPreferred { chores.expired = leases.expired(in: known?.head, limits: context.limits) }
         // Only a read of the head shows that another runner has written an awaited row.
         let isPollDue: Bool = exchange(&hasTicked, with: false) && !room.isEmpty
-        let hasDueJobs = !queue.isEmpty && endOfDeferral == nil
-        guard hasDueJobs || room.hasSignals || isPollDue || chores.isForSweep || !chores.expired.isEmpty else {
-            return
-        }
+        let hasDueJobs = !jobs.isEmpty && endOfDeferral == nil || room.hasSignals && !hold.isActive
+        guard hasDueJobs || isPollDue || chores.isForSweep || !chores.expired.isEmpty else { return }
         // Jobs that an outdated head has delayed go alone, because reads among them need no further look at it.
-        let jobs: ArraySlice<Job> = queue.prefix(Self.batchJobs)
         let fresh: ArraySlice<Job> = jobs.prefix { $0.serial <= freshSerial }
-        let batch: GroupBatch = GroupBatch(
-            group: context.group, base: known ?? .absent, jobs: Array(fresh.isEmpty ? jobs : fresh), room: room,
-            chores: chores, seed: context.generator.next(), limits: context.limits, cache: context.cache,
-            shortage: owners.shortage, ledger: ledger, doubted: owners.doubted)
-        commit = Commit(batch, isHeadKnown: known != nil, isFresh: !fresh.isEmpty, &context)
+        begin(Array(fresh.isEmpty ? jobs : fresh), chores, isFresh: !fresh.isEmpty, &context)
     }
 
-    /// Returns until when the queue can wait, if it can. It cannot beside a waiter, which any job may wake.
-    private func deferral(at now: Instant) -> Instant? {
-        guard room.isEmpty, queue.count < Self.batchJobs, queue.allSatisfy(\.isDeferred),
-            let end = queue.first?.arrival.advanced(by: GroupRequest.longestDeferral), now < end
+    private mutating func begin(
+        _ jobs: [Job], _ chores: GroupBatch.Chores, isFresh: Bool, _ context: inout GroupContext
+    ) {
+        let batch: GroupBatch = GroupBatch(
+            group: context.group, base: known ?? .absent, jobs: jobs, room: room, chores: chores,
+            seed: context.generator.next(), limits: context.limits, cache: context.cache, shortage: owners.shortage,
+            ledger: ledger, doubted: owners.doubted, areWritesHeld: hold.isActive)
+        commit = Commit(batch, isHeadKnown: known != nil, isFresh: isFresh, &context)
+    }
+
+    /// Returns until when jobs can wait, if they can. They cannot beside a waiter, which any job may wake.
+    private func deferral(of jobs: ArraySlice<Job>, at now: Instant) -> Instant? {
+        guard room.isEmpty, jobs.count < Self.batchJobs, jobs.allSatisfy(\.isDeferred),
+            let end = jobs.first?.arrival.advanced(by: GroupRequest.longestDeferral), now < end
         else { return nil }
         return end
     }
@@ -179,7 +205,7 @@ struct GroupRunner {
             if !isCertain, PlantedBug.failedFlushDeletesPages.isPlanted {
                 for page in ended.writtenPages { _ = context.call(.deletePage(page)) }
             }
-            queue.removeFirst(ended.batch.jobs.count)
+            replaceDueJobs(ended.batch.jobs.count, by: [])
             for job in room.remove(where: { _ in true }).map(\.job) + ended.batch.jobs {
                 answer(job, isCertain ? .declined(failure) : .interrupted(failure), &context)
             }
@@ -195,22 +221,32 @@ struct GroupRunner {
 
     private mutating func adopt(_ proposal: BatchResult.Proposal, of batch: GroupBatch, _ context: inout GroupContext) {
         activity.noteProgress()
-        queue.removeFirst(proposal.jobCount)
+        replaceDueJobs(proposal.jobCount, by: proposal.heldJobs)
+        for request in proposal.holdRequests { hold.apply(request, at: context.now) }
+        probe.note(committed: proposal)
         room = proposal.room
         ledger = proposal.ledger
         if !proposal.pages.isEmpty, proposal.reserve == nil { ledger.settle() }
         if !proposal.pages.isEmpty { owners.notePages(in: proposal.reserve) }
         if let probe = proposal.probe { sweeper.discard([probe]) }
         for (job, kind) in proposal.answers { answer(job, kind, &context) }
-        for id in proposal.usedCopies { leases.use(id) }
+        if !proposal.usedCopies.isEmpty {
+            leases.use(copies: proposal.usedCopies, of: batch.base.head, limits: context.limits)
+        }
         if let next = proposal.next {
             known = next
             acknowledged.subtract(batch.chores.acknowledged)
             sweeper.collect(proposal.garbage, between: batch.base.head, and: next.head)
+            sweeper.collect(unpinned: proposal.outputGarbage)
         }
         guard batch.chores.isForSweep else { return }
         // The pages of a lost head stay for as long as it can come back.
         if batch.base.isLost { sweeper.postpone() } else { sweeper.mark(from: known?.head) }
+    }
+
+    private mutating func replaceDueJobs(_ count: Int, by held: [Job]) {
+        let first = firstDueJob
+        queue.replaceSubrange(first..<first + count, with: held)
     }
 
     private mutating func answer(_ job: Job, _ kind: GroupAnswer.Kind, _ context: inout GroupContext) {

@@ -14,6 +14,8 @@ struct Job: Sendable {
     let call: UInt64
     let arrival: Instant
     let work: Work
+    /// Whether a ``WriteHold`` has stopped it.
+    var wasHeld: Bool = false
 
     var attempt: GroupQuestion.Attempt? {
         if case .run(let attempt) = work { attempt } else { nil }

@@ -12,6 +12,13 @@ struct Leases {
 
     mutating func use(_ id: UInt64) { ages[id] = 0 }
 
+    /// Renews the leases of pins and drafts, except for those of costly pins.
+    mutating func use(copies ids: [UInt64], of head: GroupHead?, limits: GroupLimits) {
+        for copy in head?.trees.copies ?? [] where ids.contains(copy.id) && !copy.isCostly(under: limits) {
+            use(copy.id)
+        }
+    }
+
     func age(of id: UInt64) -> Int { ages[id] ?? 0 }
 
     /// Keeps silent sessions for now. A sender that is cut off needs its own to learn what its waiters have taken.
@@ -27,11 +34,15 @@ struct Leases {
         sparedTicks = max(sparedTicks - 1, 0)
     }
 
-    func expired(in head: GroupHead?, limit: Int) -> [UInt64] {
+    func expired(in head: GroupHead?, limits: GroupLimits) -> [UInt64] {
         guard let head else { return [] }
+        let limit = limits.leaseTicks
         let sessionLimit = sparedTicks > 0 ? Self.sparedFactor * limit : limit
         let senders = head.sessions.all.map(\.sender).filter { age(of: $0) > sessionLimit }
-        return senders + head.trees.copies.map(\.id).filter { age(of: $0) > limit }
+        let copies = head.trees.copies.filter {
+            age(of: $0.id) > ($0.isArchivePin && !$0.isCostly(under: limits) ? limits.archiveLeaseTicks : limit)
+        }
+        return senders + copies.map(\.id)
     }
 
     private static func ids(in head: GroupHead?) -> [UInt64] {

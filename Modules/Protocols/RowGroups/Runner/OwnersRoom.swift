@@ -19,6 +19,7 @@ struct OwnersRoom {
     private(set) var isPaused: Bool = false
     /// The ticks until a batch tries again to do without the reserve.
     private var ticks: Int = 0
+    private var hasSoughtRoom: Bool = false
     /// How often each part, or the room beside the reserve, has refused a batch since it has last taken a page.
     private var refusals: [ReservePart?: Int] = [:]
 
@@ -27,8 +28,12 @@ struct OwnersRoom {
 
     mutating func tick() {
         isPaused = false
+        hasSoughtRoom = false
         if ticks > 0 { ticks -= 1 } else { shortage = nil }
     }
+
+    /// Returns whether to try to make room now: once in each tick of a shortage.
+    mutating func seekRoom() -> Bool { shortage != nil && !exchange(&hasSoughtRoom, with: true) }
 
     /// Notes that a batch has not fitted into a part of the reserve, or beside it. Returns whether to run it again.
     mutating func noteRefusal(_ failure: GroupFailure, of part: ReservePart?, forTicks count: Int) -> Bool {

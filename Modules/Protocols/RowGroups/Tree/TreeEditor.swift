@@ -6,6 +6,8 @@ struct Garbage: Equatable, Sendable {
     let page: PageReference
     /// Whether the same holds for all pages below it.
     let isWhole: Bool
+    /// The size of its entries, if a new page takes its place.
+    var rewrittenBytes: Int = 0
 }
 
 /// Changes trees in memory. It copies each stored page that it touches, so earlier roots stay as they are. After a
@@ -218,7 +220,7 @@ struct TreeEditor {
 
     private mutating func retire(_ subtree: Subtree, _ page: Page) throws(GroupFailure) {
         guard let reference = subtree.reference else { return }
-        garbage.append(Garbage(page: reference, isWhole: false))
+        garbage.append(Garbage(page: reference, isWhole: false, rewrittenBytes: page.rows.bytes.readableBytes))
         try count(page.rows)
     }
 
