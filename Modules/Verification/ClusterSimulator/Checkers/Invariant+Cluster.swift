@@ -19,7 +19,7 @@ extension Invariant {
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
-        .delaysAreOutlasted, .absenceCostsNoSpace, .wholeStateIsKept,
+        .delaysAreOutlasted, .absenceCostsNoSpace, .wholeStateIsKept, .pinsKnowTheChanges, .pinsYieldToClients,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
@@ -171,6 +171,10 @@ extension Invariant {
         "headsHaveTheirPages", "every page that a head names is stored")
     package static let groupsLeaveNothing: Invariant = Invariant(
         "groupsLeaveNothing", "in the end a group has no other page, and no session, pin or draft")
+    package static let pinsKnowTheChanges: Invariant = Invariant(
+        "pinsKnowTheChanges", "a snapshot pin is current until the next write, and a comparison finds what differs")
+    package static let pinsYieldToClients: Invariant = Invariant(
+        "pinsYieldToClients", "snapshots hold a write only briefly, and archive pins free their pages on a full disk")
     package static let wholeStateIsKept: Invariant = Invariant(
         "wholeStateIsKept", "a member keeps its last whole state of a group until it has a newer one")
     package static let waitersAreServed: Invariant = Invariant(

@@ -66,6 +66,19 @@ struct GroupAudit<Cluster: GroupCluster> {
         for number in numbers { try awaitOutput(of: number, within: duration + 5 * second, after: "a long program") }
     }
 
+    /// Sends a write, and for a second begins holds that overlap and that nobody ends.
+    func checkHolds(at node: Int) throws(Violation) {
+        try complete(.snapshot(.hold(0)), for: 0, at: node)
+        let write = clients.send(.give, for: 0, to: node, in: cluster)
+        for attempt: UInt64 in 1...20 {
+            try complete(.snapshot(.hold(attempt)), for: 0, at: node)
+            try run(second / 20) { false }
+        }
+        guard case .done = clients.requests[write].outcome else {
+            throw Violation(.pinsYieldToClients, "request \(write) is held for more than a second")
+        }
+    }
+
     private func awaitOutput(of number: Int, within duration: Int64, after delay: String) throws(Violation) {
         try run(duration) { clients.requests[number].outcome != nil }
         if case .done = clients.requests[number].outcome { return }
@@ -105,7 +118,8 @@ struct GroupAudit<Cluster: GroupCluster> {
     /// Runs until the nodes have forgotten the groups.
     func awaitSweeps() throws(Violation) {
         let limits: GroupLimits = clients.limits
-        try run(2 * Int64(limits.leaseTicks + limits.sweepTicks) * limits.tick.nanoseconds + 10 * second) { false }
+        let ticks = limits.archiveLeaseTicks + 2 * (limits.leaseTicks + limits.sweepTicks)
+        try run(Int64(ticks) * limits.tick.nanoseconds + 10 * second) { false }
     }
 
     /// Sends a request, which has to succeed.

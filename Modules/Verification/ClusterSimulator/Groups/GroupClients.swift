@@ -124,7 +124,8 @@ final class GroupClients {
         let delay: GroupRequest.Endurance = endures ? .busyRunner : .nothing
         let request: GroupRequest =
             switch program {
-            case .read, .readPin: GroupRequest(program: bytes, isRead: !isGuessWrong, outlasts: delay)
+            case .read, .readPin, .snapshot(.hold), .snapshot(.endHold), .snapshot(.compare):
+                GroupRequest(program: bytes, isRead: !isGuessWrong, outlasts: delay)
             case .take: GroupRequest(program: bytes, patience: patience, outlasts: endures ? .outage : .nothing)
             default: GroupRequest(program: bytes, isRead: isGuessWrong, outlasts: delay)
             }
@@ -187,7 +188,7 @@ final class GroupClients {
 
     private func drawPlan(for group: Int, at now: Int64) -> [GroupProgram] {
         let number: UInt64 = generator.next()
-        switch generator.below(40) {
+        switch generator.below(43) {
         case 0:
             return [.pin(number)]
         case 1:
@@ -202,6 +203,15 @@ final class GroupClients {
         case 7..<14: return [.read(seed: number)]
         case 14..<18: return [.give]
         case 18..<22: return [.take]
+        case 40:
+            return [
+                .snapshot(.pin(.reader, hold: nil)), .change(seed: number), .snapshot(.compare), .snapshot(.release),
+            ]
+        case 41, 42:
+            let steps: [PinOracle.Step] = [
+                .pin(.archive(term: 1), hold: generator.chance(1, in: 2) ? number : nil), .endHold(number), .compare,
+            ]
+            return steps.map(GroupProgram.snapshot)
         default: return [.change(seed: number)]
         }
     }
@@ -220,6 +230,10 @@ final class GroupClients {
         if generator.chance(1, in: 4) { limits.batchBytes = 1 }
         if generator.chance(1, in: 4) { limits.receiptBytes = 16 }
         if generator.chance(1, in: 4) { limits.sessions = 3 }
+        limits.comparisonSteps = 1 << generator.below(7)
+        // As in a real node, it is longer than the time after which an idle group is forgotten.
+        limits.archiveLeaseTicks = 2 * (limits.leaseTicks + limits.sweepTicks) + 8
+        if generator.chance(1, in: 4) { limits.archivePinBytes = 0 }
         return limits
     }
 }

@@ -37,6 +37,8 @@ final class GroupDrill: GroupCluster {
     /// One step in this many has a fault; none if it is 0.
     private var rarity: UInt64
     private var areDeletesFailing: Bool = false
+    private var areListingsEmpty: Bool = false
+    private var isDiskFull: Bool = false
     /// The nodes that reach neither another node nor the store.
     private var cutOff: [Int] = []
     /// No batch ends before this time.
@@ -70,6 +72,11 @@ final class GroupDrill: GroupCluster {
             busyUntil = now + 20 * FaultInjector.second
             try audit.checkRequests(behindProgramOf: busyUntil - now)
             if generator.chance(1, in: 2) { try outliveHead(audit) }
+            try audit.checkPages { (store[$0]?.head, store[$0]?.pages ?? [:]) }
+            try audit.checkHolds(at: 1)
+            try endPinsWithoutSweeps(audit)
+            try audit.complete(.snapshot(.pin(.archive(term: 1), hold: nil)), for: 0, at: 1)
+            if generator.chance(1, in: 2) { restart(0) }
             try audit.checkPages { (store[$0]?.head, store[$0]?.pages ?? [:]) }
             return nil
         } catch {
@@ -145,6 +152,30 @@ final class GroupDrill: GroupCluster {
         areDeletesFailing = false
     }
 
+    /// Lets an archiver pin a busy group, which is then wiped to make room. Full sweeps find nothing meanwhile.
+    private func endPinsWithoutSweeps(_ audit: GroupAudit<GroupDrill>) throws(Violation) {
+        var stored: Stored { store[GroupClients.names[0], default: Stored()] }
+        areListingsEmpty = true
+        for _ in 0..<8 {
+            for _ in 0..<3 { _ = clients.send(.change(seed: generator.next()), for: 0, to: 1, in: self) }
+            try audit.complete(.snapshot(.pin(.archive(term: 1), hold: nil)), for: 0, at: 1)
+            try run(for: FaultInjector.second) { false }
+        }
+        try run(for: FaultInjector.second) { stored.pages.count == stored.needed.count }
+        guard stored.pages.count == stored.needed.count else {
+            throw Violation(.groupsLeaveNothing, "ended pins leave \(stored.pages.count - stored.needed.count) pages")
+        }
+        isDiskFull = true
+        try audit.complete(.clear, for: 0, at: 1)
+        try run(for: Int64(clients.limits.sweepTicks + 8) * clients.limits.tick.nanoseconds) { stored.pages.isEmpty }
+        guard stored.pages.isEmpty else {
+            throw Violation(.pinsYieldToClients, "an empty group keeps \(stored.pages.count) pages on a full disk")
+        }
+        isDiskFull = false
+        areListingsEmpty = false
+        try audit.awaitSweeps()
+    }
+
     // MARK: - Nodes
 
     private static func id(_ node: Int) -> NodeID { NodeID(high: 1, low: UInt64(node)) }
@@ -210,7 +241,10 @@ final class GroupDrill: GroupCluster {
             report(.stored(.failed(GroupFailure(.unavailable, "no majority"), isCertain: true), call: number))
         case .store(.deletePage, _, let number, _) where areDeletesFailing:
             report(.stored(.failed(GroupFailure(.unavailable, "a fault"), isCertain: true), call: number))
-        case .store(.writePage, _, let number, reserve: nil) where isFaulty() && generator.chance(1, in: 8):
+        case .store(.listPages, _, let number, _) where areListingsEmpty:
+            report(.stored(.listed([], next: nil), call: number))
+        case .store(.writePage, _, let number, reserve: nil)
+        where isDiskFull || isFaulty() && generator.chance(1, in: 8):
             report(.stored(.failed(GroupFailure(.full, "a full disk"), isCertain: true), call: number))
         case .store(let call, let group, let number, _) where isFaulty():
             let isApplied: Bool = generator.chance(1, in: 2)

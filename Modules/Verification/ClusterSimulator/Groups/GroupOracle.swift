@@ -31,8 +31,11 @@ final class GroupOracle {
     /// The program of each request.
     private(set) var programs: [GroupProgram] = []
     private(set) var states: [State] = []
-    private(set) var violation: Violation?
+    private var wrongRead: Violation?
     private var runs: [Run] = []
+    private var pins: PinOracle = PinOracle()
+
+    var violation: Violation? { wrongRead ?? pins.violation }
 
     /// Returns the bytes of the next request's program.
     func add(_ program: GroupProgram) -> ByteBuffer {
@@ -52,8 +55,8 @@ final class GroupOracle {
         let seen: Int? = try real.value(for: Self.stateKey).map(Self.number)
         var model: ModelRows = rows(of: seen)
         func expect(_ holds: Bool) {
-            guard !holds, violation == nil else { return }
-            violation = Violation(
+            guard !holds, wrongRead == nil else { return }
+            wrongRead = Violation(
                 .groupsAreLinearizable, "request \(request), \(programs[request]), reads rows that the group never had")
         }
         func end(made: Int?, awaiting keys: [ByteBuffer] = []) -> ProgramEnd {
@@ -64,7 +67,11 @@ final class GroupOracle {
             return end
         }
         var isWiped: Bool = false
+        pins.checkFlags(of: real, in: seen)
         switch programs[request] {
+        case .snapshot(let step):
+            try pins.run(step, on: real, at: PinOracle.Moment(state: seen, rows: model))
+            return end(made: nil)
         case .read(let seed):
             var generator: SeededGenerator = SeededGenerator(seed: seed ?? 0)
             expect(seed == nil ? try model.matches(real) : try model.sampleMatches(real, using: &generator))
@@ -85,6 +92,9 @@ final class GroupOracle {
             expect(try model.matches(real, in: 0..<1))
             guard model.values[0] != nil else { return end(made: nil, awaiting: [ModelRows.key(0)]) }
             try model.set(0, to: nil, in: real)
+        case .clear:
+            try real.clear()
+            fallthrough
         case .wipe:
             if request.isMultiple(of: 2) { try real.clear() }
             for row in try real.rows(in: KeyRange(prefix: ByteBuffer()), limit: .max) { try real.remove(row.key) }

@@ -13,6 +13,8 @@ enum GroupProgram {
     case take
     /// Leaves the group without any row.
     case wipe
+    /// The same, and never row by row.
+    case clear
     case pin(UInt64)
     case readPin(UInt64, expecting: ModelRows)
     case release(UInt64)
@@ -20,6 +22,7 @@ enum GroupProgram {
     /// Writes a part of some rows into a draft.
     case fill(UInt64, ModelRows, Range<Int>)
     case install(UInt64, ModelRows)
+    case snapshot(PinOracle.Step)
 }
 
 /// The rows that a group should have, as a plain array. The number of a row gives its key, and a number its value.
@@ -91,7 +94,12 @@ struct ModelRows: Equatable, CustomStringConvertible {
             .elementsEqual((isReversed ? all.reversed() : all).prefix(limit), by: ==)
     }
 
-    private static func range(using generator: inout SeededGenerator) -> Range<Int> {
+    /// Returns the rows that differ from those of another model, with `nil` for a removed one.
+    func changes(since old: ModelRows, in range: Range<Int>) -> [(key: ByteBuffer, value: ByteBuffer?)] {
+        range.filter { values[$0] != old.values[$0] }.map { (Self.key($0), values[$0].map(Self.bytes)) }
+    }
+
+    static func range(using generator: inout SeededGenerator) -> Range<Int> {
         let first: Int = Int(generator.below(UInt64(numbers.count)))
         return first..<first + 1 + Int(generator.below(UInt64(numbers.count - first)))
     }

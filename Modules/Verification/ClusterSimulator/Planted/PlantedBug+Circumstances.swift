@@ -144,6 +144,9 @@ extension PlantedBug {
             .sweepOnlyReadsHead, .sweepIgnoresDrafts, .oldTicketIsAdmitted, .lostSessionIsIgnored,
             .foreignWriteWakesNobody, .waiterGivesUpInOutage, .sessionEndsInOutage, .longProgramTimesOut:
             .groups
+        case .pinMissesWriteOfItsBatch, .comparisonSkipsBuffers, .endOfPinIgnoresEarlierPin, .endOfPinIgnoresLaterPin,
+            .stoppedArchiveKeepsPins, .fullDiskKeepsPins, .holdsAddUp:
+            .groups
         case .deadPageLeavesTombstone, .hintOutlivesItsPage, .discardedPageReturns, .livePagePassesAsDiscarded,
             .returnBringsNoSweep:
             .absence
