@@ -242,7 +242,7 @@ let package = Package(
             "ClusterArchive",
             [
                 "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
-                "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
+                "Hashing", "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
             ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
