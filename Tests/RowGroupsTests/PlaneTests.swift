@@ -272,6 +272,17 @@ import Testing
         #expect(nodes.head == nil && nodes.pages.isEmpty && nodes.isAtRest)
     }
 
+    @Test func `reads do not keep the head of an empty group`() {
+        nodes.send("pin 1")
+        #expect(nodes.head != nil)
+        for _ in 0..<15 {
+            nodes.send("get a")
+            nodes.wait(seconds: 1)
+        }
+        #expect(nodes.head == nil)
+        #expect(nodes.send("set a 1, get a").text == "1")
+    }
+
     @Test func `a sweep spares the pages of later versions, which a head that has gone back may regain`() throws {
         nodes.send("set a 1")
         let id = try #require(try KnownHead(decoding: nodes.head).head?.id)

@@ -6,7 +6,7 @@ import StateMachines
 /// An attempt whose outcome is unknown is repeated only under a later ticket of the same session. That ticket has
 /// voided the attempt, so the head either has its receipt or never will.
 struct GroupSender {
-    private let id: UInt64
+    private var id: UInt64
     /// By number. Iterated only in their order.
     private var pending: [UInt64: PendingRequest] = [:]
     private var byteCount: Int = 0
@@ -23,6 +23,8 @@ struct GroupSender {
     private var renewal: UInt64?
     /// Whether an attempt that nobody waits for can still be applied.
     private var hasStrayAttempt: Bool = false
+    /// The ticks since the end of the last request that has needed a session; `nil` if none has under this ID.
+    private var ticksSinceWrite: Int?
 
     private var choice: RunnerChoice = RunnerChoice()
     private var runner: NodeID?
@@ -125,6 +127,8 @@ struct GroupSender {
     mutating func tick(_ context: inout GroupContext) {
         choice.tick()
         ticksSinceAnswer += 1
+        ticksSinceWrite? += 1
+        leaveUnusedSession(&context)
         // If an attempt under an expired session got no answer, nobody could tell that it was not applied.
         if ticksSinceAnswer > context.limits.leaseTicks * 9 / 10 { ticket = nil }
         let isWaiting: Bool = !calls.isEmpty || renewal != nil
@@ -153,6 +157,17 @@ struct GroupSender {
         .tooLarge, "the request was applied, but its reply was lost with the node that ran it")
     private static let sessionIsLost: GroupFailure = GroupFailure(
         .expired, "the group no longer knows whether the request was applied")
+
+    /// Takes a new ID, as after a restart. Each question renews the session of its ID, so the upkeep's reads would keep
+    /// the head of an empty group forever.
+    private mutating func leaveUnusedSession(_ context: inout GroupContext) {
+        guard ticksSinceWrite ?? 0 > context.limits.leaseTicks, isIdle, renewal == nil, acknowledged.isEmpty else {
+            return
+        }
+        id = context.generator.next()
+        ticket = nil
+        ticksSinceWrite = nil
+    }
 
     private mutating func send(_ number: UInt64, _ context: inout GroupContext) {
         guard let entry = pending[number] else { return }
@@ -268,6 +283,7 @@ struct GroupSender {
     private mutating func finish(_ number: UInt64, _ outcome: GroupOutcome, _ context: inout GroupContext) {
         guard let entry = pending.removeValue(forKey: number) else { return }
         if let attempt = entry.attempt { calls[attempt.call] = nil }
+        if !entry.request.isRead { ticksSinceWrite = 0 }
         byteCount -= entry.request.program.readableBytes
         context.emit(.reply(outcome, client: entry.client))
     }
