@@ -6,7 +6,7 @@ import TableEngine
 import TableItems
 
 extension FuzzTarget {
-    /// The requests of restores and followers, and their answers.
+    /// The requests of backups, restores and followers, and their answers.
     static func applying() -> FuzzTarget {
         let table = Table(TableSchema(name: "orders", key: KeySchema(partition: KeyAttribute("p", .string))))
         let name = DraftName(table: "orders", id: 1)
@@ -19,6 +19,12 @@ extension FuzzTarget {
         ]
         let answers: [ApplyAnswer] = [.record(record), .table(table), .failed(ApplyFailure(.full, "full"))]
         return FuzzTarget(oneOf: [
+            FuzzTarget(
+                [ReaderRequest(.take(claim: 1), of: "orders")], isUnique: false,
+                decode: { try ReaderRequest(packed: $0) }, encode: { $0.encode(into: &$1) }),
+            FuzzTarget(
+                [ReaderAnswer.refused("reason")], isUnique: false, decode: { try ReaderAnswer(packed: $0) },
+                encode: { $0.encode(into: &$1) }),
             FuzzTarget(
                 requests, isUnique: false, decode: { try ApplyRequest(packed: $0) }, encode: { $0.encode(into: &$1) },
                 use: { request in

@@ -5,7 +5,7 @@ package struct SnapshotSource {
     let groups: any GroupPort
     let databaseRows: [KeyRange]
     let limits: SnapshotLimits
-    private let scheduler: any Scheduler
+    let scheduler: any Scheduler
 
     /// Creates a source. `databaseRows` are the keys that it reads of a database, in order.
     package init(
@@ -20,8 +20,7 @@ package struct SnapshotSource {
 
     /// Takes a snapshot of an instant between the call and its completion. It creates the heads that are absent.
     package func take(_ request: SnapshotRequest, then next: @escaping SnapshotCompletion<Snapshot>) {
-        let taker = SnapshotTaker(request, limits: limits, seed: scheduler.draw())
-        SnapshotJob(taker, groups: groups, scheduler: scheduler, then: next).receive(.started)
+        makeJob(request, then: next).receive(.started)
     }
 
     /// Renews the lease of each pin, even if some fail. A read renews only the pins that it uses.
@@ -33,6 +32,11 @@ package struct SnapshotSource {
     package func release(_ snapshot: Snapshot, keeping other: Snapshot? = nil, then next: @escaping () -> Void) {
         let unused = snapshot.pins.filter { other?.pin(of: $0.group)?.id != $0.id }
         gather(unused, each: release(pin:then:)) { _ in next() }
+    }
+
+    func makeJob(_ request: SnapshotRequest, then next: @escaping SnapshotCompletion<Snapshot>) -> SnapshotJob {
+        let taker = SnapshotTaker(request, limits: limits, seed: scheduler.draw())
+        return SnapshotJob(taker, groups: groups, scheduler: scheduler, then: next)
     }
 
     func complete<Value>(with result: Result<Value, SnapshotFailure>, _ next: @escaping SnapshotCompletion<Value>) {

@@ -71,12 +71,16 @@ package struct SnapshotReader {
         return shards.map { (shard: $0, start: ByteBuffer()) }
     }
 
-    private func tables(from cursor: ByteBuffer, after found: [Table], then next: @escaping SnapshotCompletion<[Table]>)
-    {
+    /// Reads some definitions: those of all tables, or only that with a name.
+    func tables(
+        named name: String?, from cursor: ByteBuffer,
+        then next: @escaping SnapshotCompletion<(tables: [Table], next: ByteBuffer?)>
+    ) {
         let group = TableGroup.catalogue.name
-        read([PinnedTables.catalogueKeys], of: group, since: nil, from: cursor) { result in
+        let keys = name.map(PinnedTables.keys(ofTable:)) ?? PinnedTables.catalogueKeys
+        read([keys], of: group, since: nil, from: cursor) { result in
             guard let batch = result.value(else: next) else { return }
-            var all = found
+            var all: [Table] = []
             do throws(GroupFailure) {
                 for row in batch.rows.compactMap(\.value) {
                     if let table = try PinnedTables.definition(in: row) { all.append(table) }
@@ -84,6 +88,15 @@ package struct SnapshotReader {
             } catch {
                 return next(.failure(SnapshotFailure(error, in: group)))
             }
+            next(.success((all, batch.next)))
+        }
+    }
+
+    private func tables(from cursor: ByteBuffer, after found: [Table], then next: @escaping SnapshotCompletion<[Table]>)
+    {
+        tables(named: nil, from: cursor) { result in
+            guard let batch = result.value(else: next) else { return }
+            let all = found + batch.tables
             if let rest = batch.next { tables(from: rest, after: all, then: next) } else { next(.success(all)) }
         }
     }

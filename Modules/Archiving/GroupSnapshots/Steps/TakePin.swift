@@ -9,6 +9,8 @@ struct TakePin: SnapshotStep, Equatable {
         /// The candidate is current, and nothing was written.
         case kept = 1
         case superseded = 2
+        /// The group has as many pins of other readers as the limit.
+        case crowded = 3
     }
 
     static let kind: SnapshotProgram.Kind = .takePin
@@ -24,6 +26,7 @@ struct TakePin: SnapshotStep, Equatable {
     /// The pins of earlier attempts, which a new one replaces.
     var replaced: [UInt64] = []
     let hold: Duration
+    var readerLimit: Int?
 
     func run(on rows: GroupRows) throws(GroupFailure) -> Answer {
         var obsolete = replaced
@@ -32,6 +35,9 @@ struct TakePin: SnapshotStep, Equatable {
             guard other <= term else { return .superseded }
             if pin.id != parent { obsolete.append(pin.id) }
         }
+        let others = rows.snapshotPins.count { $0.holder == .reader && !replaced.contains($0.id) }
+        // A reader that has got a slot keeps it.
+        if let readerLimit, candidate == nil, others >= readerLimit { return .crowded }
         rows.holdWrites(for: attempt, upTo: hold)
         if rows.snapshotPins.contains(where: { $0.id == candidate && $0.isCurrent }) { return .kept }
         _ = try ReleasePins(pins: obsolete).run(on: rows)
@@ -44,10 +50,11 @@ extension TakePin {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(
             attempt: buffer.unpack(), term: buffer.unpack(), candidate: buffer.unpack(),
-            parent: buffer.unpack(), replaced: buffer.unpack(), hold: .nanoseconds(Int(decoding: &buffer)))
+            parent: buffer.unpack(), replaced: buffer.unpack(), hold: .nanoseconds(Int(decoding: &buffer)),
+            readerLimit: buffer.unpack())
     }
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(attempt, term, candidate, parent, replaced, Int(hold.nanoseconds))
+        buffer.pack(attempt, term, candidate, parent, replaced, Int(hold.nanoseconds), readerLimit)
     }
 }

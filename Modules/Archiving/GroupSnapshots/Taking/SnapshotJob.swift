@@ -2,7 +2,7 @@ import StateMachines
 
 /// Drives a ``SnapshotTaker`` over the ports.
 final class SnapshotJob {
-    private var taker: SnapshotTaker
+    private(set) var taker: SnapshotTaker
     private let groups: any GroupPort
     private let scheduler: any Scheduler
     private let completion: SnapshotCompletion<Snapshot>

@@ -6,6 +6,8 @@ package struct SnapshotRequest: Sendable {
     let term: UInt64?
     let parent: Snapshot?
     let allowsPartial: Bool
+    /// The most pins of readers that a group may have with the new one.
+    var readerLimit: Int?
 
     /// Returns the request of a backup or an export, for the groups of some databases.
     package static func reader(databases: [ByteBuffer], allowsPartial: Bool = false) -> Self {

@@ -34,10 +34,15 @@ struct SnapshotTaker: StateMachine {
         /// The places of the groups that it holds, and since when.
         var held: [Int] = []
         var start: Instant = .zero
+        var hold: Duration = .zero
         var hasFailed: Bool = false
     }
 
     private(set) var groups: Participants
+    /// An upper bound of the time for which the attempts have held the writes of a group.
+    private(set) var heldTime: Duration = .zero
+    /// Whether it fails because of the request's limit of readers.
+    private(set) var wasCrowded: Bool = false
     private let request: SnapshotRequest
     private let limits: SnapshotLimits
     private var generator: SeededGenerator
@@ -97,6 +102,11 @@ struct SnapshotTaker: StateMachine {
             groups[place].created = [attempt.id]
         case .kept:
             groups[place].created.removeLast()
+        case .crowded:
+            groups[place].created.removeLast()
+            wasCrowded = true
+            let reason = "too many backups and exports use it"
+            note(SnapshotFailure(kind: .refused, group: groups[place].name, reason: reason), at: place)
         case .superseded:
             groups[place].created.removeLast()
             let reason = "another node has taken over the archive"
@@ -125,6 +135,7 @@ struct SnapshotTaker: StateMachine {
         case .pinning:
             confirm(at: now, &effects)
         case .probing, .openingSessions, .confirming:
+            heldTime += min(attempt.start.duration(to: now), attempt.hold)
             if phase == .confirming, !attempt.hasFailed { ampleHold = attempt.start.duration(to: now) * 2 }
             endAttempt(at: now, &effects)
         case .releasing(let result):
@@ -144,12 +155,13 @@ struct SnapshotTaker: StateMachine {
         let isGentle = backoff.failures < limits.gentleAttempts
         let hold = isGentle ? limits.briefHold : min(max(ampleHold, limits.briefHold), limits.longestHold)
         attempt.start = now
+        attempt.hold = hold
         attempt.held = isGentle ? groups.unconfirmed : groups.active
         let steps = attempt.held.map { place -> Effect in
             let group = groups[place]
             let step = TakePin(
                 attempt: attempt.id, term: request.term, candidate: group.pin, parent: group.parent,
-                replaced: group.created, hold: hold)
+                replaced: group.created, hold: hold, readerLimit: request.readerLimit)
             return .pin(step, place: place, isRead: group.isCurrent)
         }
         for place in attempt.held { groups[place].created.append(attempt.id) }
@@ -166,7 +178,8 @@ struct SnapshotTaker: StateMachine {
     }
 
     private mutating func endAttempt(at now: Instant, _ effects: inout Effects<Effect>) {
-        if let failure = groups.unreadable.first(where: { $0.kind == .superseded || !request.allowsPartial }) {
+        let mayBePartial = request.allowsPartial && !wasCrowded
+        if let failure = groups.unreadable.first(where: { $0.kind == .superseded || !mayBePartial }) {
             return finish(.failure(failure), at: now, &effects)
         }
         guard let place = groups.unconfirmed.first else { return finish(.success(groups.snapshot), at: now, &effects) }

@@ -9,6 +9,11 @@ package enum PinnedTables {
     /// The catalogue's rows that are tables. Drafts lie elsewhere.
     package static let catalogueKeys: KeyRange = RowKeys.all(.item)
 
+    /// Returns the range that has only the row of one table.
+    package static func keys(ofTable name: String) -> KeyRange {
+        KeyRange(start: LookUp.key(of: name), end: LookUp.key(of: name + "\0"))
+    }
+
     /// Returns the table in such a row without its work in progress, which a restore does not inherit; `nil` if it is
     /// being deleted. An arriving table has all of its items.
     package static func definition(in row: ByteBuffer) throws(GroupFailure) -> Table? {
