@@ -467,7 +467,7 @@ let package = Package(
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
                 logging, "DynamoProtocol", "RedisCommands", "RowGroups", "ClusterArchive", "TableItems",
-                "ReplicaHandoff",
+                "ReplicaHandoff", "GroupSnapshots",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
@@ -508,6 +508,7 @@ let package = Package(
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
                 "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL, "RowGroups", "TableEngine", "GroupKinds",
+                "GroupSnapshots", "DynamoProtocol", "TableItems",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -518,7 +519,7 @@ let package = Package(
             dependencies: [
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
-                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity",
+                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

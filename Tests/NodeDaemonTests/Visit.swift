@@ -6,6 +6,7 @@ import ClusterArchive
 import ClusterClient
 import Coordinator
 import DynamoProtocol
+import GroupSnapshots
 import KeyQueries
 import NIOCore
 import NodeCore
@@ -138,6 +139,8 @@ extension Visit {
         apply(.follow(.listTables, point: 1), .init(.restore, of: .all)),
         apply(.promote, .init(.commit)),
         apply(.draft(.lookUp(table: "kept")), .init(accessing: [access(writes: true)])),
+        snapshot(of: nil, .init(.backup, of: .all)),
+        snapshot(of: "kept", .init(accessing: [access(reads: true)])),
         rpc("security", .security, [.init(.security)]) { SecurityCommand.report.encode(into: &$0) },
         rpc("statistics", .statistics, [.init(.status)]) { StatisticsRequest().encode(into: &$0) },
         rpc("statistics for a peer", .statistics, asPeer: true, []) { StatisticsRequest().encode(into: &$0) },
@@ -289,6 +292,11 @@ extension Visit {
 
     private static func apply(_ request: ApplyRequest, _ operation: ClientOperation) -> Visit {
         rpc("apply \(request)", .apply, [operation]) { request.encode(into: &$0) }
+    }
+
+    private static func snapshot(of table: String?, _ operation: ClientOperation) -> Visit {
+        let request = ReaderRequest(.release(claim: 1), of: table)
+        return rpc("snapshot of \(table ?? "all")", .snapshot, [operation]) { request.encode(into: &$0) }
     }
 
     private static func call(

@@ -11,6 +11,22 @@ package protocol GroupService: Sendable {
 }
 
 extension Gate {
+    /// Admits a read of several groups that the caller performs itself. Unless it throws, it calls `goOn` once, on any
+    /// thread. The caller has to finish a pass with the size of its reply.
+    package func admitRead(
+        _ operation: ClientOperation, byteCount: Int, in context: RequestContext,
+        then goOn: @escaping @Sendable (WaitingLine.Passage<WaitingLine.Pass?>) -> Void
+    ) throws(GateRefusal) {
+        try admit(operation, in: context)
+        guard let line = context.line else { return goOn(.open(nil)) }
+        line.enter(programOf: byteCount, isRead: true, in: context) { passage in
+            switch passage {
+            case .open(let pass): goOn(.open(pass.leased()))
+            case .refused(let failure): goOn(.refused(failure))
+            }
+        }
+    }
+
     /// Admits and runs a program of a group. Unless it throws, it calls `completion` once, on any thread.
     ///
     /// A request that may wait for rows takes no room in the node's ``Traffic``. Only such a one can be withdrawn.

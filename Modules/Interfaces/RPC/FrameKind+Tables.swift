@@ -6,4 +6,6 @@ extension FrameKind {
     package static let table: FrameKind = FrameKind(rawValue: 34)
     /// An `ApplyRequest` of a restore or a follower, or its `ApplyAnswer`.
     package static let apply: FrameKind = FrameKind(rawValue: 36)
+    /// A `ReaderRequest` of a backup or an export, or its `ReaderAnswer`.
+    package static let snapshot: FrameKind = FrameKind(rawValue: 37)
 }

@@ -19,6 +19,14 @@ extension ToystoreClient {
         return try await ask(question).payload
     }
 
+    /// Sends a packed `ReaderRequest`, and returns the packed answer. Every such request may be repeated.
+    package func readSnapshot(_ request: ByteBuffer, timeout: Duration) async throws(ClientFailure) -> ByteBuffer {
+        let question = Question(kind: .snapshot, target: .givenNodes, deadline: deadline(after: timeout)) {
+            _, payload in payload.writeImmutableBuffer(request)
+        }
+        return try await ask(question).payload
+    }
+
     /// Calls an operation of DynamoDB's interface, and returns the status of HTTP and the JSON.
     package func callTables(_ operation: String, body: ByteBuffer, timeout: Duration) async throws(ClientFailure) -> (
         status: Int, body: ByteBuffer

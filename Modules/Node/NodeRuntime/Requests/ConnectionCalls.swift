@@ -3,6 +3,7 @@ import Backup
 import ClusterArchive
 import Coordinator
 import DynamoProtocol
+import GroupSnapshots
 import NIOCore
 import NodeCore
 import NodeDynamoAPI
@@ -105,6 +106,15 @@ struct ConnectionCalls {
         return failure { () throws(GateRefusal) in
             try service.serve(request, in: client) { [control] response in
                 control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
+            }
+        }
+    }
+
+    func readSnapshot(_ payload: ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+        let request = try ReaderRequest(packed: payload)
+        return failure { () throws(GateRefusal) in
+            try service.serve(request, byteCount: payload.readableBytes, in: waitingClient) { [control] answer in
+                control.answer(caller, kind: .snapshot) { buffer, _ in buffer.writeImmutableBuffer(answer) }
             }
         }
     }

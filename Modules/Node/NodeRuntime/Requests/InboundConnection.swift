@@ -229,6 +229,7 @@ final class InboundConnection: RPCConnectionDelegate {
         case .apply:
             let refusal = try calls.apply(payload, for: caller, claimed: claim.take(), on: connection.eventLoop)
             return fail(frame, ifRefused: refusal)
+        case .snapshot: return fail(frame, ifRefused: try calls.readSnapshot(payload, for: caller))
         case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
         case .ledger:
             guard login?.isMember == true else { throw .invalid("message kind") }

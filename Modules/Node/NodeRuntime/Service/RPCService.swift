@@ -4,11 +4,13 @@ import ClusterArchive
 import Coordinator
 import DynamoProtocol
 import Foundation
+import GroupSnapshots
 import NIOCore
 import NodeCore
 import NodeGate
 import NodeSecurity
 import Ring
+import TableItems
 import WireFormat
 
 /// Passes the requests about the cluster, and those of backups, from an RPC connection through the gate to the node.
@@ -19,12 +21,14 @@ struct RPCService: Sendable {
     /// `nil` if the node has no secret.
     let security: NodeGuard?
     let groupFrames: FrameBudget
+    private let snapshots: SnapshotService
 
     init(of node: LocalNodeService, behind gate: Gate, security: NodeGuard?, groupFrames: FrameBudget) {
         self.groupFrames = groupFrames
         self.security = security
         self.gate = gate
         self.node = node
+        snapshots = SnapshotService(of: node)
     }
 
     var groups: GroupRouter { node.groups }
@@ -95,6 +99,24 @@ struct RPCService: Sendable {
             }
         try gate.admit(operation, in: client)
         node.backups.serve(request, completion: completion)
+    }
+
+    /// Serves a request about the snapshot of a backup or an export. Passes the packed answer, on any thread.
+    func serve(
+        _ request: ReaderRequest, byteCount: Int, in client: RequestContext,
+        completion: @escaping @Sendable (ByteBuffer) -> Void
+    ) throws(GateRefusal) {
+        let backup = ClientOperation(.backup, of: .all)
+        let export = request.table.map { ClientOperation(accessing: [DynamoCall.Access(table: $0, reads: true)]) }
+        let isAdministrator = client.caller?.may(backup) ?? true
+        try gate.admitRead(export ?? backup, byteCount: byteCount, in: client) { [snapshots] passage in
+            guard case .open(let pass) = passage else { return completion(ReaderAnswer.waiting.packed) }
+            snapshots.serve(request, isAdministrator: isAdministrator) { answer in
+                let reply = answer.packed
+                pass?.finish(reading: reply.readableBytes)
+                completion(reply)
+            }
+        }
     }
 
     /// Serves a request that applies an archive. Call it on the event loop, on which it also calls `completion`.
