@@ -73,6 +73,7 @@ for index in 1 2 3; do
     done
     (($(grep -c " $version\.0" out) == 3 - index)) || fail "the status has wrong releases" out
     ((index != 1)) || restores_in_place
+    ((index != 2)) || prints '"oneInstant" : false' "$new/toystore" backup mixed --json
 done
 
 touch finish
@@ -80,5 +81,11 @@ for name in "${!loads[@]}"; do
     ends "${loads[$name]}" 300
     ((status == 0)) || fail "the clients of $name have seen a wrong result" "$name.log"
 done
+# The earlier release restores a table that was read from a snapshot.
+prints '"oneInstant" : true' "$new/toystore" backup later --json
+succeeds "${copies[@]}" delete orders
+prints 'orders was restored' "$old/toystore" restore later --table orders
+succeeds "${copies[@]}" show orders
+cmp original out || fail "the table that $release has restored differs"
 cat tables.log
 echo "a rolling upgrade from $release: $(tail -n 1 queues.log)"

@@ -27,8 +27,11 @@ prints '"shards" : 128' "$toystore" tables --json
 prints '^exported 40 items$' "$toystore" export --table orders orders.gz
 refused 2 exists "$toystore" export --table orders orders.gz
 refused 1 'there is no table absent' "$toystore" export --table absent absent
-succeeds "$toystore" backup backup
+prints '^the tables and databases are of one instant$' "$toystore" backup backup
+files=(backup/segments/table-*)
 prints '^table large has 6 items' "$toystore" backup backup
+# The files of unchanged tables stay.
+succeeds ls "${files[@]}"
 files=(backup/segments/table-*)
 ((${#files[@]} == 3)) || fail "the files of the earlier backup are left"
 (($(cat backup/segments/*.log | wc -c) < 100000)) || fail "the backup has the pages of the tables"

@@ -48,7 +48,8 @@ prints 'InternalServerError.*no owner has.*--accept-loss' get items marked
 prints InternalServerError call Scan items '"Select": "COUNT"'
 prints InternalServerError call PutItem items '"Item": {"p": {"S": "marked"}}, "ConditionExpression": "attribute_not_exists(p)"'
 refused 1 'items may have lost items in shard' "$toystore" export --table items rest.jsonl
-succeeds grep -q OTHER0 rest.jsonl
+grep -q '^the items are not of one instant' out || fail "the export claims one instant" out
+prints '^1$' grep -c OTHER0 rest.jsonl
 succeeds "$toystore" restore backup --table items --replace
 prints MARKED0 get items marked
 heals

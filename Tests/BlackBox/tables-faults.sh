@@ -2,7 +2,7 @@
 # runs: optimized
 # boto3 uses tables at each of five nodes, with its own retries, during kills, a network partition, a join and a leave.
 # Transfers keep their sum, each successful call counts once and each failed one at most once, a global index equals its
-# table, and no intent is left.
+# table, and no intent is left. Backups and exports have whole transfers, even if their node dies.
 #
 # COUNT is the least number of successes of each kind of call between two faults (50).
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
@@ -56,6 +56,9 @@ advances() {
 }
 
 start_cluster 3 0
+instants=("$venv/bin/python" "$root/Tests/BlackBox/tables/instants.py" "$toystore")
+succeeds "${instants[@]}" "$(url 1)" "127.0.0.1:${ports[3]},127.0.0.1:${ports[1]}" "${pids[3]}"
+run_nodes 3
 run_nodes 4 5
 far_ports=($((ports[4] + 1)) $((ports[5] + 1)))
 echo 0 >progress

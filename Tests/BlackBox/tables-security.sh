@@ -35,11 +35,13 @@ succeeds as shop "${client[@]}" grants
 prints '"shop-carts"' as reader dynamodb list-tables
 refused 255 UnrecognizedClientException dynamodb list-tables
 prints '"milk"' "$toystore" export --table shop-carts - --token-file bearer --tls-ca ca.pem
+grep -q '^the items are of one instant' out || fail "a token does not get a snapshot" out
 refused 6 'may not write the table' "$toystore" import --table shop-carts - --token-file bearer --tls-ca ca.pem \
     <<<'{"Item":{"id":{"S":"a"}}}'
 new_token blind --read '' --write-table shop-
 refused 0 '^imported 1 item$' "$toystore" import --table shop-carts - --token-file blind --tls-ca ca.pem \
     <<<'{"Item":{"id":{"S":"a"}}}'
+refused 6 'may not read the table' "$toystore" export --table shop-carts - --token-file blind --tls-ca ca.pem
 refused 0 'token may not see them all' "$toystore" export - --token-file blind --tls-ca ca.pem
 says n2 'audit: login refused.*signature does not match the key shop' 5
 says n2 'audit: operation denied.*token:reader.*shop-carts' 5

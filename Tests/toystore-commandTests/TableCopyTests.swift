@@ -1,3 +1,6 @@
+import GroupSnapshots
+import StateMachines
+import TableItems
 import Testing
 
 @testable import toystore
@@ -24,6 +27,29 @@ import Testing
             #expect(cursor.advance(over: reply) == kept.split(separator: " ").map(item))
             #expect(cursor.start == start.map(item))
         }
+    }
+
+    @Test func `a scan takes over from a snapshot after the last whole partition key`() throws {
+        func row(_ partition: String, _ sort: Int) -> ChangedRow {
+            let item = Item([
+                Item.Attribute(ByteBuffer(string: "p"), .string(ByteBuffer(string: partition))),
+                Item.Attribute(ByteBuffer(string: "s"), .number(Number(sort))),
+            ])
+            return ChangedRow(key: ByteBuffer(string: "\(partition)...\(sort)"), value: item.packed)
+        }
+        var buffer = PartitionBuffer(keyNames: ["p", "s"])
+        let first = try buffer.advance(over: [row("a", 1)], to: row("a", 2).key)
+        #expect(first.isEmpty && buffer.cursor.start == nil)
+        let second = try buffer.advance(over: [row("a", 2), row("b", 1)], to: row("b", 2).key)
+        #expect(second == [item("a1"), item("a2")])
+
+        var cursor = buffer.cursor
+        #expect(cursor.start == item("a2"))
+        let live = cursor.advance(over: JSONSlice(members: [("Items", JSONSlice(elements: [item("a3"), item("b1")]))]))
+        #expect(live == [item("b1")])
+
+        let last = try buffer.advance(over: [row("b", 2)], to: nil)
+        #expect(last == [item("b1"), item("b2")])
     }
 
     @Test func `values keep their text, and only a complete object has members`() {

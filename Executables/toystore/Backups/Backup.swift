@@ -19,8 +19,8 @@ struct Backup: Verb {
             Members may be down as long as the backup has a majority of the holders of every partition. Members with \
             --engine memory have no files to copy, and a data directory must allow hard links.
 
-            Each database of the atomic Redis port is copied whole, as it is at one instant. Each table is copied \
-            whole too, but its partition keys at different instants. --member leaves both out.
+            All tables and all databases of the atomic Redis port are copied whole, as they are at one instant. If \
+            that is impossible, the report says so. --member leaves both out.
             """)
 
     @Argument(help: "The directory. It is created if it does not exist.", completion: .directory)

@@ -37,6 +37,9 @@ struct BackupReport: Encodable {
     /// The same for tables.
     var tables: [PartReport]?
     var omittedTables: [String]?
+    /// Whether its databases and tables are of one instant, and if not, why. Absent without any, and after `--verify`.
+    var oneInstant: Bool?
+    var whyNotOneInstant: String?
     /// How long it took until all members had a snapshot. Absent after `--verify`.
     var snapshotSeconds: Double?
 
@@ -82,7 +85,10 @@ struct BackupReport: Encodable {
             (parts.map(\.sentence)
             + PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables, beside: parts))
             .map { $0 + "\n" }.joined()
-        return "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)"
+        let instant: String =
+            oneInstant == nil ? "" : RemoteSnapshot.verdict(on: "the tables and databases", lack: whyNotOneInstant)
+        return
+            "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)\(instant)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text
     }
 }

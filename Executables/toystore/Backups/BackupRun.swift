@@ -10,8 +10,7 @@ struct BackupRun: Sendable {
     private let directory: BackupDirectory
     private let scope: NodeID?
     private let rate: ByteRate?
-    private let databases: DatabaseBackup
-    private let tables: TableBackup
+    private let isPartial: Bool
     private var session: BackupSession
     var renewalInterval: Duration = SnapshotRenewals.standardInterval
 
@@ -21,8 +20,7 @@ struct BackupRun: Sendable {
         self.directory = directory
         self.scope = scope
         self.rate = rate
-        databases = DatabaseBackup(links: links, directory: directory, isPartial: isPartial, rate: rate)
-        tables = TableBackup(links: links, directory: directory, isPartial: isPartial, rate: rate)
+        self.isPartial = isPartial
         session = BackupSession(
             id: .random(in: 0...UInt64.max), of: links.cluster, into: directory, scope: scope, isPartial: isPartial)
     }
@@ -70,18 +68,44 @@ struct BackupRun: Sendable {
             case .commit(var manifest):
                 let earlier = try directory.manifest()
                 directory.removeChunkedFiles(except: earlier?.chunkedFiles ?? [])
-                try await databases.add(to: &manifest, on: console)
-                try await tables.add(to: &manifest, on: console)
+                let lack = try await addParts(to: &manifest, after: earlier, on: console)
                 // The members whose requests were cancelled look like failed ones, which --partial would accept.
                 try Task.checkCancellation()
                 if let earlier { try check(manifest, mayReplace: earlier) }
                 try directory.commit(manifest)
                 var report = BackupReport(manifest, problems: session.problems, copiedBytes: copiedBytes)
                 report.snapshotSeconds = snapshotTime / .seconds(1)
+                if !manifest.chunkedFiles.isEmpty {
+                    report.oneInstant = lack == nil
+                    report.whyNotOneInstant = lack
+                }
                 return report
             case .fail(let shortfall):
                 throw failure(shortfall)
             }
+        }
+    }
+
+    /// Copies the databases and the tables. Returns why they are not of one instant, if they are not.
+    private func addParts(to manifest: inout BackupManifest, after earlier: BackupManifest?, on console: Console)
+        async throws -> String?
+    {
+        // A snapshot would create the cluster's first groups.
+        guard manifest.hasGroups else { return nil }
+        guard scope == nil else {
+            manifest.omittedDatabases = Array(AtomicDatabase.numbers)
+            manifest.tables.omitted = [BackedUpTables.all]
+            return nil
+        }
+        return try await RemoteSnapshot.with(table: nil, through: links, on: console) { (snapshot) -> String? in
+            let databases = DatabaseBackup(
+                links: links, directory: directory, isPartial: isPartial, rate: rate, snapshot: snapshot,
+                earlier: earlier?.databases ?? [])
+            let tables = TableBackup(
+                links: links, directory: directory, isPartial: isPartial, rate: rate, snapshot: snapshot,
+                earlier: earlier?.tables.files ?? [])
+            let lack = try await databases.add(to: &manifest, on: console)
+            return try await tables.add(to: &manifest, on: console) ?? lack
         }
     }
 

@@ -19,7 +19,8 @@ struct Export: Verb {
             as it was at some time during the export. If a prefix has few keys, the members read no others.
 
             It leaves out the tables and the atomic databases, and without --prefix names them. toystore backup copies \
-            everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, without the table's definition.
+            everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, without the table's \
+            definition. The items are of one instant, unless the report says otherwise.
 
             Of a table or a database that has lost data, it writes what is left, names the gaps, and exits with 1.
 
@@ -58,6 +59,13 @@ struct Export: Verb {
         var omissionsAreUnknown: String?
         /// What the table or the database has lost. Absent if it is whole.
         var gaps: [String]?
+        /// Whether the items of a table are of one instant, and if not, why.
+        var oneInstant: Bool?
+        var whyNotOneInstant: String?
+
+        var tableText: String {
+            "exported \(Quantity.items(exported))\n" + RemoteSnapshot.verdict(on: "the items", lack: whyNotOneInstant)
+        }
 
         var text: String {
             let keys = Quantity.keys(exported)
@@ -91,19 +99,21 @@ struct Export: Verb {
                 "toystore: in spite of its name, “\(file)” gets lines of JSON, and is not a .\(suffix) file.\n")
         }
         if let table {
-            let found: (count: Int, gaps: [String]) = try await cluster.withMembers(
-                on: console, to: "export the table \(table)"
-            ) {
-                try await TableExport(table: RemoteTable(table, through: $0)).write(to: file, kind, on: console)
+            console.ifInterrupted(say: "The export is incomplete.")
+            let found = try await cluster.withMembers(on: console, to: "export the table \(table)") { links in
+                try await console.interruption.delaying { [file] in
+                    try await TableExport(name: table, links: links).write(to: file, kind, on: console)
+                }
             }
-            try show(found.count, gaps: found.gaps, after: kind, on: console)
+            report = Report(exported: found.count, oneInstant: found.lack == nil, whyNotOneInstant: found.lack)
+            try show(report, gaps: found.gaps, after: kind, on: console)
             return console.remark("toystore: the export leaves out the table's definition, which a backup has.\n")
         }
         if let atomicDb {
             let found: (count: Int, gaps: [String]) = try await cluster.withDatabase(atomicDb, on: console) {
                 try await DatabaseExport(database: $0, prefix: prefix).write(to: file, kind, on: console)
             }
-            return try show(found.count, gaps: found.gaps, after: kind, on: console)
+            return try show(Report(exported: found.count), gaps: found.gaps, after: kind, on: console)
         }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             let header = try await header(for: prefix, with: bulk)
@@ -135,18 +145,19 @@ struct Export: Verb {
         console.remark(omissions.text(at: cluster))
     }
 
-    private func show(_ count: Int, gaps: [String], after kind: ExportTarget.Kind, on console: Console)
+    private func show(_ report: Report, gaps: [String], after kind: ExportTarget.Kind, on console: Console)
         throws(CommandFailure)
     {
-        try show(Report(exported: count, gaps: gaps.isEmpty ? nil : gaps), after: kind, on: console)
+        var report = report
+        if !gaps.isEmpty { report.gaps = gaps }
+        try show(report, after: kind, on: console)
         guard gaps.isEmpty else {
             throw CommandFailure(.no, "the export has only what is left:\n" + gaps.joined(separator: "\n"))
         }
     }
 
     private func show(_ report: Report, after kind: ExportTarget.Kind, on console: Console) throws(CommandFailure) {
-        let text =
-            cluster.json ? report.json : table == nil ? report.text : "exported \(Quantity.items(report.exported))\n"
+        let text = cluster.json ? report.json : table == nil ? report.text : report.tableText
         if kind == .standardOutput {
             console.remark(text)
         } else {

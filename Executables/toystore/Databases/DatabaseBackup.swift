@@ -9,22 +9,25 @@ struct DatabaseBackup {
     /// Whether a database that cannot be read is left out, or copied without its lost keys.
     let isPartial: Bool
     let rate: ByteRate?
+    let snapshot: RemoteSnapshot
+    /// The files that the directory has.
+    let earlier: [DatabaseFile]
 
-    /// Copies those that have keys, and adds them to a manifest.
-    func add(to manifest: inout BackupManifest, on console: Console) async throws {
-        guard manifest.hasGroups else { return }
-        guard manifest.scope == nil else { return manifest.omittedDatabases = Array(AtomicDatabase.numbers) }
+    /// Copies those that have keys, and adds them to a manifest. Returns why some are not from the snapshot, if any
+    /// are not.
+    func add(to manifest: inout BackupManifest, on console: Console) async throws -> String? {
         // At the same time, because each takes a while to fail if its owners are down.
         let surveys: [Task<CopyAnswer, any Error>] = AtomicDatabase.numbers.map { number in
-            Task { [links] in try await links.database(number).survey() }
+            let request = CopyRequest(.survey, in: number, copy: (try? snapshot.pin(ofDatabase: number)) ?? 0)
+            return Task { [links] in try await links.database(number).send(request) }
         }
         defer { for survey in surveys { survey.cancel() } }
+        var lack: String?
         for number in AtomicDatabase.numbers {
             do {
-                guard try await surveys[number].value.keyCount > 0 else { continue }
-                let database = try links.database(number)
-                manifest.databases.append(
-                    try await database.withCopy(.pin) { try await copy($0, of: database, keyCount: $1) })
+                let found = try await copy(links.database(number), after: surveys[number])
+                if let file = found.file { manifest.databases.append(file) }
+                lack = lack ?? found.lack
             } catch let failure as CommandFailure {
                 try Task.checkCancellation()
                 guard isPartial else {
@@ -37,11 +40,36 @@ struct DatabaseBackup {
                 guard failure.isLoss else { continue }
                 do {
                     manifest.databases.append(try await copyRest(of: links.database(number), on: console))
+                    lack = lack ?? "atomic database \(number) has lost data"
                 } catch let second as CommandFailure {
                     if !second.isLoss { console.remark(second.line) }
                 }
             }
         }
+        return lack
+    }
+
+    /// Copies a database from the snapshot, or else from a pin of its own. There is no file if it has no keys.
+    private func copy(_ database: AtomicDatabase, after survey: Task<CopyAnswer, any Error>) async throws -> (
+        file: DatabaseFile?, lack: String?
+    ) {
+        let lack: String
+        let live: CopyAnswer
+        do {
+            let pin = try snapshot.pin(ofDatabase: database.number)
+            let keyCount = try await survey.value.keyCount
+            guard keyCount > 0 else { return (nil, nil) }
+            return (try await copy(pin, of: database, keyCount: keyCount), nil)
+        } catch let found as RemoteSnapshot.Lack {
+            lack = found.reason
+            live = try await survey.value
+        } catch let failure as CommandFailure where !failure.isLoss {
+            lack = failure.message
+            live = try await database.survey()
+        }
+        guard live.keyCount > 0 else { return (nil, lack) }
+        let file = try await database.withCopy(.pin) { try await copy($0, of: database, keyCount: $1) }
+        return (file, lack)
     }
 
     /// Collects the whole keys in a draft, and copies that, because the rows that are left may be parts of values.
@@ -67,7 +95,8 @@ struct DatabaseBackup {
 
     /// Copies a pin or a draft.
     private func copy(_ id: UInt64, of database: AtomicDatabase, keyCount: Int) async throws -> DatabaseFile {
-        var file: DatabaseFile = DatabaseFile(database: database.number, id: id, keyCount: keyCount)
+        var file: DatabaseFile = DatabaseFile(
+            database: database.number, id: .random(in: 1 ... .max), keyCount: keyCount)
         var began: ContinuousClock.Instant = .now
         try await database.read(.readRows, from: id) { answer in
             try file.append(answer.bytes, isLast: answer.next.readableBytes == 0, in: directory)
@@ -75,7 +104,6 @@ struct DatabaseBackup {
             began = .now
             return true
         }
-        guard file.damage(in: directory) == nil else { throw BackupFailure.misread(file.name) }
-        return file
+        return try file.checked(preferring: earlier.first { $0.database == database.number }, in: directory)
     }
 }

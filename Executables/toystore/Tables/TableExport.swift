@@ -4,13 +4,13 @@ import StateMachines
 
 /// Writes the items of a table in the format of DynamoDB's exports.
 struct TableExport {
-    let table: RemoteTable
+    let name: String
+    let links: MemberLinks
 
     /// Returns what the scan does. The format has no last line, so a file gets its name only when it is complete.
-    func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws -> (
-        count: Int, gaps: [String]
-    ) {
-        let scan: TableScan = TableScan(table: table, definition: try await table.existingDefinition(), skipsLoss: true)
+    func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws -> TableScan.Outcome {
+        let table = try RemoteTable(name, through: links)
+        let live = try await table.existingDefinition()
         let draft: String = "\(path).\(String(UInt32.random(in: 0 ... .max), radix: 16)).incomplete"
         let file: LineFile? =
             switch kind {
@@ -26,8 +26,22 @@ struct TableExport {
             if let gzip { bytes = gzip.compress(bytes, isLast: isLast) }
             if let file { try file.write(bytes: bytes) } else { try console.write(ByteBuffer(bytes: bytes)) }
         }
-        console.ifInterrupted(say: "The export is incomplete." + (kind == .file ? " Remove “\(draft)”." : ""))
-        let result = try await scan.run(on: console) { try emit($0, isLast: false) }
+        let result = try await RemoteSnapshot.with(table: name, through: links, on: console) {
+            (snapshot) -> TableScan.Outcome in
+            var scan = TableScan(table: table, definition: live, snapshot: nil, skipsLoss: true)
+            var lack: String?
+            do {
+                guard let pinned = try await snapshot.tables().first?.definition else {
+                    throw CommandFailure(.no, "the table \(name) was deleted while it was read.")
+                }
+                scan = TableScan(table: table, definition: pinned, snapshot: snapshot, skipsLoss: true)
+            } catch let found as RemoteSnapshot.Lack {
+                lack = found.reason
+            }
+            var outcome = try await scan.run(on: console) { try emit($0, isLast: false) }
+            if let lack { outcome.lack = lack }
+            return outcome
+        }
         try emit([], isLast: true)
         guard kind == .file else { return result }
         try file?.sync()

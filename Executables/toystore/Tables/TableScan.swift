@@ -1,3 +1,6 @@
+import GroupSnapshots
+import StateMachines
+
 /// The place of a scan in one segment of a table.
 ///
 /// A page has the items of a partition key as they were at one instant. So the last partition key of a page that is
@@ -21,58 +24,107 @@ struct ScanCursor: Sendable {
         damagedShards = (page["Gaps"]?.elements ?? []).compactMap { Int($0["Shard"]?.description ?? "") }
         if let open = start?[partition], let last = items.lastIndex(where: { $0[partition] != open }) {
             items.removeSubrange((last + 1)...)
-            (start, finished) = (JSONSlice(members: items[last].picking(keyNames)), items[last][partition])
+            move(past: items[last], endingPartition: true)
         }
         return Array(items.drop { $0[partition] == earlier })
     }
+
+    mutating func move(past item: JSONSlice, endingPartition: Bool) {
+        start = JSONSlice(members: item.picking(keyNames))
+        finished = endingPartition ? item[keyNames.first ?? ""] : nil
+    }
 }
 
-/// Reads all items of a table, in several segments at once.
+/// Reads all items of a table: from a snapshot as far as that works, and the rest from the live table.
 struct TableScan {
+    /// What a scan has read.
+    struct Outcome {
+        var count: Int = 0
+        /// A sentence for each gap.
+        var gaps: [String] = []
+        /// Why it has left its snapshot.
+        var lack: String?
+    }
+
+    private typealias Receiver = ([JSONSlice], _ part: Double?) async throws -> Void
+
     private static let segmentCount: Int = 4
 
     let table: RemoteTable
     let definition: TableDefinition
+    /// The snapshot that the definition is from.
+    let snapshot: RemoteSnapshot?
     /// Whether lost items are left out. Otherwise they end the scan.
     let skipsLoss: Bool
 
-    /// Passes the items to `body`, one page at a time. Returns their number, and a sentence for each gap.
-    func run(on console: Console, _ body: ([JSONSlice]) async throws -> Void) async throws -> (
-        count: Int, gaps: [String]
-    ) {
+    /// Passes the items to `body`, one page at a time.
+    func run(on console: Console, _ body: ([JSONSlice]) async throws -> Void) async throws -> Outcome {
         guard !definition.isIncomplete else {
             throw CommandFailure(
                 .no, "the restore of the table \(table.name) is incomplete. Repeat it, or delete the table.")
         }
         let total: Double? = definition.table["ItemCount"].flatMap { Double($0.description) }
-        var (progress, count): (BulkProgress, Int) = (BulkProgress(on: console), 0)
-        var damagedShards: Set<Int> = []
+        var progress = BulkProgress(on: console)
+        var outcome = Outcome()
         defer { progress.clear() }
-        try await withThrowingTaskGroup(of: (Int, ScanCursor, [JSONSlice]).self) { group in
-            for segment in 0..<Self.segmentCount {
-                group.addTask { try await read(segment, from: ScanCursor(keyNames: definition.keyNames)) }
+        func pass(_ items: [JSONSlice], part: Double?) async throws {
+            if !items.isEmpty { try await body(items) }
+            outcome.count += items.count
+            let counted = total.map { Double(outcome.count) / max($0, 1) }
+            progress.show("\(Quantity.items(outcome.count)) of \(table.name) read", part: part ?? counted)
+        }
+        var buffer = PartitionBuffer(keyNames: definition.keyNames)
+        if let snapshot {
+            do {
+                try await read(snapshot, through: &buffer, pass)
+                return outcome
+            } catch let lack as RemoteSnapshot.Lack {
+                outcome.lack = lack.reason
             }
+        }
+        let damagedShards = try await scan(from: buffer.cursor, pass)
+        outcome.gaps = damagedShards.sorted().map { "table \(table.name) may have lost items in shard \($0)" }
+        return outcome
+    }
+
+    private func read(_ snapshot: RemoteSnapshot, through buffer: inout PartitionBuffer, _ pass: Receiver) async throws
+    {
+        var batch = try await snapshot.items(of: table.name, from: ByteBuffer())
+        while let cursor = batch.next {
+            async let following = snapshot.items(of: table.name, from: cursor)
+            let items = try buffer.advance(over: batch.rows, to: cursor)
+            try await pass(items, Double(PartitionBuffer.hash(in: cursor)) / 0x1p32)
+            batch = try await following
+        }
+        try await pass(buffer.advance(over: batch.rows, to: nil), 1)
+    }
+
+    /// Reads the live table, whose items have the same order as in a snapshot. Returns the shards with lost data.
+    private func scan(from first: ScanCursor, _ pass: Receiver) async throws -> Set<Int> {
+        let count = first.start == nil ? Self.segmentCount : 1
+        var damagedShards: Set<Int> = []
+        try await withThrowingTaskGroup(of: (Int, ScanCursor, [JSONSlice]).self) { group in
+            for segment in 0..<count { group.addTask { try await read(segment, of: count, from: first) } }
             while let (segment, cursor, items) = try await group.next() {
-                if cursor.start != nil { group.addTask { try await read(segment, from: cursor) } }
-                try await body(items)
-                count += items.count
+                if cursor.start != nil { group.addTask { try await read(segment, of: count, from: cursor) } }
+                try await pass(items, nil)
                 damagedShards.formUnion(cursor.damagedShards)
-                progress.show(
-                    "\(Quantity.items(count)) of \(table.name) read", part: total.map { Double(count) / max($0, 1) })
             }
         }
         guard try await table.describe()?["TableId"] == definition.table["TableId"] else {
             throw CommandFailure(.no, "the table \(table.name) was deleted while it was read.")
         }
-        return (count, damagedShards.sorted().map { "table \(table.name) may have lost items in shard \($0)" })
+        return damagedShards
     }
 
-    private func read(_ segment: Int, from cursor: ScanCursor) async throws -> (Int, ScanCursor, [JSONSlice]) {
+    private func read(_ segment: Int, of count: Int, from cursor: ScanCursor) async throws -> (
+        Int, ScanCursor, [JSONSlice]
+    ) {
         var cursor: ScanCursor = cursor
         let page: JSONSlice = try await table.call(
             "Scan",
             [
-                ("Segment", JSONSlice("\(segment)")), ("TotalSegments", JSONSlice("\(Self.segmentCount)")),
+                ("Segment", JSONSlice("\(segment)")), ("TotalSegments", JSONSlice("\(count)")),
                 ("ConsistentRead", JSONSlice("true")), ("ExclusiveStartKey", cursor.start),
                 ("SkipLoss", skipsLoss ? JSONSlice("true") : nil),
             ])

@@ -122,7 +122,7 @@ final class IdealStandby: ApplyPort {
 
     @discardableResult
     func copy(_ action: CopyRequest.Action, from cursor: ByteBuffer = ByteBuffer()) throws -> CopyAnswer {
-        var request = CopyRequest(action, in: 0, copy: 1)
+        var request = CopyRequest(action, in: 0, copy: action == .survey ? 0 : 1)
         request.cursor = cursor
         return try CopyAnswer(decoding: run(request.encoded))
     }

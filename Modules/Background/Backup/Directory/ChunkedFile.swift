@@ -49,6 +49,20 @@ extension ChunkedFile {
         return rows
     }
 
+    /// Reads the file back, and returns it. If an earlier file is intact and has the same chunks, it removes this one
+    /// and returns that, so that backups with hard links go on sharing it.
+    package func checked(preferring earlier: Self?, in directory: BackupDirectory) throws(BackupFailure) -> Self {
+        var same = earlier?.byteCount == byteCount ? earlier : nil
+        var offset = 0
+        var earlierOffset = 0
+        while let rows = try chunk(at: &offset, in: directory) {
+            if (try? same?.chunk(at: &earlierOffset, in: directory)) != rows { same = nil }
+        }
+        // If this fails, the commit tries again.
+        if same != nil { try? directory.fileSystem.unlink(directory.path(of: self)) }
+        return same ?? self
+    }
+
     /// Reads the file. Returns what is wrong with it, or `nil` if it is as it was written.
     package func damage(in directory: BackupDirectory) -> String? {
         var offset: Int = 0

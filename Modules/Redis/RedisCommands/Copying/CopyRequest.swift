@@ -9,7 +9,7 @@ package struct CopyRequest: Equatable, Sendable {
     /// What a request does. The first byte of a ``DatabaseStep`` is lower than these.
     package enum Action: UInt8, Sendable {
         /// Counts the keys, and names the draft that was last installed. Returns the byte 1 if the database follows a
-        /// Redis, or else 0, and then its size in 8 bytes. Release 0.5 returns neither.
+        /// Redis, or else 0, and then its size in 8 bytes. Release 0.5 returns neither, and cannot survey a pin.
         case survey = 128
         /// Makes a pin, and surveys it. Like `draft`, it fails unless `number` further ones fit; the node sets that.
         case pin

@@ -35,6 +35,7 @@ struct CopyRun {
     private func answer() throws -> CopyAnswer {
         switch request.action {
         case .survey, .locate:
+            if request.copy != 0 { try rows.select(request.copy) }
             var answer: CopyAnswer = try survey()
             answer.bytes.writeInteger(try Following.current(in: database) == nil ? 0 : 1, as: UInt8.self)
             answer.bytes.writeInteger(rows.byteCount)

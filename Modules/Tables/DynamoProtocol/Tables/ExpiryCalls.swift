@@ -26,12 +26,14 @@ enum ExpiryCalls {
     }
 
     static func describe(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
-        Translation(describing: try given.tableName()) { table, _, json in
-            json.object("TimeToLiveDescription") { json in
-                // It holds for all items at once, although the older ones are still being found.
-                json.write("TimeToLiveStatus", table.schema.expiry == nil ? "DISABLED" : "ENABLED")
-                json.write("AttributeName", table.schema.expiry?.attribute)
-            }
+        Translation(describing: try given.tableName()) { table, _, json in writeDescription(of: table, to: &json) }
+    }
+
+    static func writeDescription(of table: Table, to json: inout JSONWriter) {
+        json.object("TimeToLiveDescription") { json in
+            // It holds for all items at once, although the older ones are still being found.
+            json.write("TimeToLiveStatus", table.schema.expiry == nil ? "DISABLED" : "ENABLED")
+            json.write("AttributeName", table.schema.expiry?.attribute)
         }
     }
 }

@@ -1,5 +1,6 @@
 import JSONText
 import StateMachines
+import TableEngine
 import TableItems
 
 /// The operations on the tags of a table.
@@ -22,11 +23,13 @@ enum TagCalls {
     }
 
     static func list(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
-        Translation(describing: try table(given)) { table, _, json in
-            json.objects("Tags", try TableSettings(of: table).tags.attributes) { json, tag in
-                json.write("Key", String(buffer: tag.name))
-                if case .string(let value) = tag.value { json.write("Value", String(buffer: value)) }
-            }
+        Translation(describing: try table(given)) { table, _, json in try writeTags(of: table, to: &json) }
+    }
+
+    static func writeTags(of table: Table, to json: inout JSONWriter) throws(TableError) {
+        json.objects("Tags", try TableSettings(of: table).tags.attributes) { json, tag in
+            json.write("Key", String(buffer: tag.name))
+            if case .string(let value) = tag.value { json.write("Value", String(buffer: value)) }
         }
     }
 
