@@ -508,6 +508,7 @@ let package = Package(
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
                 "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL, "RowGroups", "TableEngine", "GroupKinds",
+                "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "TableItems",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],

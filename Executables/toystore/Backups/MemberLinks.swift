@@ -1,4 +1,5 @@
 import Backup
+import ClusterArchive
 import ClusterClient
 import Coordinator
 import NodeCore
@@ -215,7 +216,7 @@ extension CommandFailure {
             case .noBackup, .damagedManifest, .laterFormat, .misread: .no
             case .otherBackup: .usage
             case .storage: .notWritten
-            case nil: (error as? TableClient.Refusal)?.status ?? .cannotServe
+            case nil: (error as? TableClient.Refusal)?.status ?? (error as? ArchiveFailure)?.status ?? .cannotServe
             }
         // Some of DynamoDB's messages are whole sentences.
         let text = "cannot \(purpose): \(error)"

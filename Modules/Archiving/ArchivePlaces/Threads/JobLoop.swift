@@ -1,4 +1,5 @@
 import Causality
+import ClusterArchive
 import Glibc
 import GroupSnapshots
 import NIOCore
@@ -8,7 +9,7 @@ import Synchronization
 
 /// The real scheduler: an event loop with a thread of its own, on which jobs and all their completions run.
 ///
-/// `execute`, `run`, `hold` and `shutDown` are for any thread. `after`, `call` and `callback` are for code on the loop.
+/// `after`, `call` and `callback` are for code on the loop, and the other functions for any thread.
 package final class JobLoop: Scheduler, Sendable {
     /// Something that is not `Sendable`, such as a job between two calls. Only code on the loop may use its value.
     package struct Held<Value>: Sendable {
@@ -71,6 +72,20 @@ package final class JobLoop: Scheduler, Sendable {
         try await run { (finish: @escaping (Result<Held<Value>, any Error>) -> Void) in
             finish(Result { Held(bound: NIOLoopBound(try make(), eventLoop: self.group.next())) })
         }
+    }
+
+    /// Runs a job whose result has to stay on the loop.
+    package func holdResult<Value>(
+        of start: @escaping @Sendable (@escaping ArchiveCompletion<Value>) -> Void
+    ) async throws -> Held<Value> {
+        try await run { (finish: @escaping ArchiveCompletion<Held<Value>>) in
+            start { result in finish(result.map { Held(bound: NIOLoopBound($0, eventLoop: self.group.next())) }) }
+        }
+    }
+
+    /// Returns something about what the loop holds.
+    package func read<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async throws -> Value {
+        try await run { (finish: @escaping (Result<Value, Never>) -> Void) in finish(.success(body())) }
     }
 
     /// Returns a function for any thread, which passes its argument to `next` on the loop.

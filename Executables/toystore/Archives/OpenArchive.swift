@@ -1,0 +1,71 @@
+import ArchivePlaces
+import ArgumentParser
+import ClusterArchive
+
+/// The options with which a command opens an archive.
+struct ArchiveOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("The file with the key of an encrypted archive.", valueName: "file"), completion: .file())
+    var archiveKeyFile: String?
+
+    /// Runs `body` with the archive at a place. Then it stops all jobs, and removes their scratch files.
+    func withArchive<Value>(at text: String, on console: Console, _ body: (OpenArchive) async throws -> Value)
+        async throws(CommandFailure) -> Value
+    {
+        let place = try ArchivePlace(argument: text)
+        let loop = JobLoop()
+        let scratch = ScratchFolder(environment: console.environment)
+        let result: Result<Value, CommandFailure>
+        do {
+            let bucket = try place.bucket(for: .reading, environment: console.environment, on: loop)
+            let cipher = try archiveKeyFile.map { try ArchiveKey.cipher(fromFile: $0) }
+            let reader: JobLoop.Held<ArchiveReader> = try await loop.holdResult {
+                ArchiveReader.open(bucket, cipher: cipher, scheduler: loop, then: $0)
+            }
+            let label = try await loop.read { reader.value.label }
+            let archive = OpenArchive(
+                place: place, label: label, loop: loop, reader: reader, scratch: scratch.bucket(on: loop))
+            result = .success(try await body(archive))
+        } catch {
+            result = .failure(CommandFailure(error, to: "read \(place)"))
+        }
+        await loop.shutDown()
+        await scratch.remove()
+        return try result.get()
+    }
+}
+
+/// An archive whose label and key are checked, with the loop on which its jobs run.
+struct OpenArchive: Sendable {
+    let place: ArchivePlace
+    let label: ArchiveLabel
+    let loop: JobLoop
+    let reader: JobLoop.Held<ArchiveReader>
+    let scratch: PlaceBucket
+
+    /// Runs a job with the reader, and waits for its result.
+    func run<Value: Sendable>(
+        _ start: @escaping @Sendable (ArchiveReader, @escaping ArchiveCompletion<Value>) -> Void
+    ) async throws -> Value {
+        try await loop.run { (next: @escaping ArchiveCompletion<Value>) in start(reader.value, next) }
+    }
+
+    func index() async throws -> PointIndex { try await loop.read { reader.value.index } }
+}
+
+extension ArchivePlace {
+    init(argument text: String) throws(CommandFailure) {
+        do { self = try ArchivePlace(text) } catch { throw CommandFailure(error.status, "\(error).") }
+    }
+}
+
+extension ArchiveFailure {
+    /// The exit status of a command that failed this way.
+    var status: ExitStatus {
+        switch kind {
+        case .damaged, .outsideWindow: .no
+        case .wrongKey, .foreign, .invalid: .usage
+        case .unavailable, .inaccessible: .notWritten
+        }
+    }
+}
