@@ -13,7 +13,8 @@ struct ArchiveFormatTests {
         "data/000000000001-00000000000000d1":
             "000002616201310201630132b4800e672198a9b50001026162000162006538ee3925cb53be",
         "labels/00000000000000a1":
-            "544f59410100000000000000a12a0d5d8f171198b6000e00000000000000a10473686f700029ce28046ccb1f96",
+            "544f59410100000000000000a12a0d5d8f171198b6001600000000000000a100000000000000c10473686f700009206f6968"
+            + "6c1f4c",
         "points/000000000001-5000-whole":
             "544f59410100000000000000a12a0d5d8f171198b6016fcb63400313fca00ce10e0646396628879db1843925358d9191918d"
             + "9191894d84818111040c18a1f2179944104a194498d898129398129305e0820c22824c400e00419a684aee562c5c",
@@ -36,7 +37,7 @@ struct ArchiveFormatTests {
         let archive = try sample.open()
         let backup = NamedBackup(
             id: 9, name: "b", tableID: 7, tableName: "t", time: 5500, point: 1, firstNeededPoint: 1)
-        #expect(archive.label.clusterName == "shop")
+        #expect(archive.label.clusterName == "shop" && archive.label.clusterID == 0xc1)
         #expect(archive.index.window == 5000...6000)
         #expect(archive.index.note?.backups == [backup])
         #expect(try sample.read([PartSelection(.table(7))], at: 1) == [[ChangedRow("ac", "2"), ChangedRow("b", "")]])

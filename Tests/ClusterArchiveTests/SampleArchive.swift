@@ -38,7 +38,7 @@ final class SampleArchive {
         scheduler = IdealScheduler(seed: seed)
         bucket = MemoryBucket(scheduler: scheduler)
         scratch = MemoryBucket(scheduler: scheduler)
-        let label = try ArchiveLabel(id: id, clusterName: "shop", cipher: cipher)
+        let label = try ArchiveLabel(id: id, clusterID: 0xc1, clusterName: "shop", cipher: cipher)
         codec = try label.codec(with: cipher)
         put(try label.file())
     }

@@ -5,12 +5,15 @@ import TableItems
 package struct ArchiveLabel: ArchiveRecord {
     /// The archive's random ID.
     package let id: UInt64
+    /// The ID in the ring's configuration, by which a restore recognizes the archive's own cluster.
+    package let clusterID: UInt64
     package let clusterName: String
     /// The cluster's name, sealed with the archive's key if it has one.
     private let keyCheck: ByteBuffer?
 
-    package init(id: UInt64, clusterName: String, cipher: (any Cipher)?) throws(ArchiveFailure) {
+    package init(id: UInt64, clusterID: UInt64, clusterName: String, cipher: (any Cipher)?) throws(ArchiveFailure) {
         self.id = id
+        self.clusterID = clusterID
         self.clusterName = clusterName
         keyCheck = try cipher?.seal(clusterName.packed, context: Self.keyContext(of: id))
     }
@@ -23,11 +26,12 @@ package struct ArchiveLabel: ArchiveRecord {
 
     package init(fields: inout ByteBuffer) throws(DecodingFailure) {
         id = try fields.unpack()
+        clusterID = try fields.unpack()
         clusterName = try fields.unpack()
         keyCheck = try fields.unpack()
     }
 
-    package func encode(fields: inout ByteBuffer) { fields.pack(id, clusterName, keyCheck) }
+    package func encode(fields: inout ByteBuffer) { fields.pack(id, clusterID, clusterName, keyCheck) }
 
     package var isEncrypted: Bool { keyCheck != nil }
 
