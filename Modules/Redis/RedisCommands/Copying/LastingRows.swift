@@ -13,5 +13,17 @@ package enum LastingRows {
 
     private static let following: ByteBuffer = start(of: .settings).followed(by: Following.key)
 
+    /// Returns whether a row is the one that each key of the database has.
+    package static func isRecord(_ row: ByteBuffer) -> Bool {
+        row.readableBytesView.first == RowAccess.Area.records.rawValue
+    }
+
+    /// Returns whether a row says that a key expires before a time, in milliseconds since 1970.
+    package static func isExpiry(_ row: ByteBuffer, before time: UInt64) -> Bool {
+        var rest = row
+        guard let (area, expiry) = rest.readMultipleIntegers(as: (UInt8, UInt64).self) else { return false }
+        return area == RowAccess.Area.expiries.rawValue && expiry < time
+    }
+
     private static func start(of area: RowAccess.Area) -> ByteBuffer { ByteBuffer(integer: area.rawValue) }
 }
