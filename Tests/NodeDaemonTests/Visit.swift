@@ -136,6 +136,7 @@ extension Visit {
         backup(.quarantine([]), .init(.restore, of: .all)),
         apply(.readRecord, .init(.restore, of: .all)),
         apply(.follow(.listTables, point: 1), .init(.restore, of: .all)),
+        apply(.claim(archive: 1, nil), .init(.restore, of: .all)),
         apply(.promote, .init(.commit)),
         apply(.draft(.lookUp(table: "kept")), .init(accessing: [access(writes: true)])),
         rpc("security", .security, [.init(.security)]) { SecurityCommand.report.encode(into: &$0) },

@@ -50,6 +50,25 @@ import Testing
         #expect(throws: ApplyFailure.self) { try cluster.edit { $0.isPromoted = false } }
     }
 
+    @Test func `the rows of a database tell how many keys it has, and how many have expired`() throws {
+        for line in ["RPUSH jobs a b c", "SET soon v PX 1000", "SET late v PX 9000"] { try cluster.command(line) }
+        let keys = try cluster.rows().map(\.key)
+        let expired = keys.filter { LastingRows.isExpiry($0, before: cluster.time.wall + 5000) }
+        let records = keys.filter(LastingRows.isRecord)
+        #expect(records.count == 3 && expired.count == 1)
+    }
+
+    @Test func `a cluster keeps the first claim for each archive`() throws {
+        let first = RestoreClaim(time: 10, keepsExpiry: false)
+        let later = RestoreClaim(time: 20, keepsExpiry: true)
+        #expect(try cluster.ask(.claim(archive: 7, nil)) == .claim(nil))
+        for claim in [first, later, nil] { #expect(try cluster.ask(.claim(archive: 7, claim)) == .claim(first)) }
+        #expect(try cluster.ask(.claim(archive: 8, later)) == .claim(later))
+        try cluster.ask(.becomeStandby)
+        #expect(try cluster.ask(.readRecord) == .record(nil))
+        #expect(try cluster.failure(of: .claim(archive: 9, first)) == .refused)
+    }
+
     @Test func `the record only moves forward, and forgets its point if the next one is given up`() throws {
         try cluster.begin(1)
         try cluster.begin(3)

@@ -15,6 +15,7 @@ package enum ApplyAnswer: Equatable, Sendable {
     case source(UInt64?)
     /// The table may be one that is being deleted.
     case table(Table?)
+    case claim(RestoreClaim?)
     case begun(draft: UInt64)
     case names([String])
     case keys(QueryAnswer)
@@ -39,6 +40,7 @@ extension ApplyAnswer: Packable {
         case 7: self = try .names(buffer.unpack())
         case 8: self = try .keys(QueryAnswer(decoding: &buffer))
         case 9: self = try .merged(BackupResponse(decoding: &buffer))
+        case 10: self = try .claim(RestoreClaim?(decoding: &buffer))
         default: throw .invalid("answer")
         }
     }
@@ -59,6 +61,7 @@ extension ApplyAnswer: Packable {
         case .merged(let response):
             buffer.pack(9)
             response.encode(into: &buffer)
+        case .claim(let claim): buffer.pack(10, claim)
         }
     }
 }

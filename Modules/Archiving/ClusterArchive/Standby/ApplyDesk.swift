@@ -26,8 +26,10 @@ package struct ApplyDesk {
     /// Serves a request. It may call `next` before it returns.
     package func serve(_ request: ApplyRequest, then next: @escaping Completion) {
         switch (request, port.ring.role) {
-        case (.draft, .standby): next(.refusal("the cluster is a standby: run toystore promote first"))
+        case (.draft, .standby), (.claim, .standby):
+            next(.refusal("the cluster is a standby: run toystore promote first"))
         case (.draft(let draft), _): serve(draft, at: nil, then: next)
+        case (.claim(let archive, let wanted), _): claim(wanted, for: archive, then: next)
         case (.readRole, let role): next(.role(role))
         case (.becomeStandby, .promoted):
             next(.refusal("the cluster was promoted, and cannot follow an archive again: use a new cluster"))
@@ -40,6 +42,14 @@ package struct ApplyDesk {
             perform(.standby(.swapRecord(old: old?.packed, new: new.packed)), then: next)
         case (.follow(let work, let point), _): follow(work, at: point, then: next)
         case (.promote, _): promote(then: next)
+        }
+    }
+
+    private func claim(_ wanted: RestoreClaim?, for archive: UInt64, then next: @escaping Completion) {
+        if let reason = Capabilities.snapshots.refusal(by: port.ring.members) { return next(.refusal(reason)) }
+        port.perform(.standby(.claim(archive: archive, wanted?.packed))) { outcome in
+            guard case .success(.standby(.record(let bytes))) = outcome else { return next(Self.answer(for: outcome)) }
+            do { next(.claim(try bytes.map { try RestoreClaim(packed: $0) })) } catch { next(.failed(.malformed)) }
         }
     }
 

@@ -17,6 +17,7 @@ extension ApplyRequest: Packable {
             let point: Int = try buffer.unpack()
             self = try .follow(buffer.unpack(), point: point)
         case 6: self = .promote
+        case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
         default: throw .invalid("request")
         }
     }
@@ -30,6 +31,7 @@ extension ApplyRequest: Packable {
         case .swapRecord(let old, let new): buffer.pack(4, old, new)
         case .follow(let work, let point): buffer.pack(5, point, work)
         case .promote: buffer.pack(6)
+        case .claim(let archive, let claim): buffer.pack(8, archive, claim)
         }
     }
 }

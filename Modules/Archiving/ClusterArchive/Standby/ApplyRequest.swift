@@ -65,6 +65,8 @@ package enum ApplyRequest: Equatable, Sendable {
 
     /// Restores a table in a cluster that is not a standby.
     case draft(TableDraft)
+    /// Stores a claim, if one is given and the cluster has none for the archive. Answered by `claim`, with the first.
+    case claim(archive: UInt64, RestoreClaim?)
     /// Answered by `role`, with the one that this node has on its disk.
     case readRole
     /// Answered like `readRole`, usually before the role has changed. Repeat it until it has.

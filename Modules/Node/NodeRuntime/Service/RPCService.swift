@@ -108,7 +108,7 @@ struct RPCService: Sendable {
                 ClientOperation(accessing: [DynamoCall.Access(table: draft.table, writes: true)]), in: client)
         case .becomeStandby, .promote:
             try gate.admit(ClientOperation(.commit), in: client)
-        case .readRole, .readRecord, .swapRecord, .follow:
+        case .readRole, .readRecord, .swapRecord, .follow, .claim:
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)

@@ -9,6 +9,8 @@ package enum StandbyRequest: Sendable {
     case readRecord
     /// Replaces the record if it is the old one. Answered by what it is afterwards.
     case swapRecord(old: ByteBuffer?, new: ByteBuffer)
+    /// Stores the claim of a restore, if one is given and the archive has none. Answered by `record`, with the first.
+    case claim(archive: UInt64, ByteBuffer?)
     case draft(DraftRequest, point: UInt64)
     /// Gives the table of that name the settings of a definition, and applies changes, whose keys have to ascend.
     /// A change that was begun has to succeed before its item changes for a later point.

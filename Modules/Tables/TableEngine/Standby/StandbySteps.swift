@@ -22,19 +22,19 @@ struct ReadValues: Step {
     }
 }
 
-/// Swaps the catalogue's row with the progress of a standby, and returns what it has afterwards.
+/// Swaps the catalogue's row with the progress of a standby or the claim of a restore, and returns what it then has.
 struct SwapStandbyRecord: Step {
     static let kind: StepKind = .swapStandbyRecord
     static let isRead: Bool = false
-    static let key: ByteBuffer = RowKeys.key(.standby)
 
+    let key: ByteBuffer
     let old: ByteBuffer?
     let new: ByteBuffer
 
     func run(in context: StepContext) throws(GroupFailure) -> ByteBuffer? {
-        let current = try context.rows.value(for: Self.key)
+        let current = try context.rows.value(for: key)
         guard current == old else { return current }
-        try context.rows.set(Self.key, to: new)
+        try context.rows.set(key, to: new)
         return new
     }
 }
@@ -49,8 +49,8 @@ extension ReadValues {
 
 extension SwapStandbyRecord {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        try self.init(old: buffer.unpack(), new: buffer.unpack())
+        try self.init(key: buffer.unpack(), old: buffer.unpack(), new: buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(old, new) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(key, old, new) }
 }

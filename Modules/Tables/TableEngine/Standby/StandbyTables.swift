@@ -14,13 +14,10 @@ struct StandbyTables {
         let next: Completion<StandbyAnswer> = { reply($0.map(TableAnswer.standby)) }
         let deadline = calls.now.advanced(by: calls.limits.timeout)
         switch request {
-        case .readRecord:
-            calls.send(ReadValues(keys: [SwapStandbyRecord.key]), to: .catalogue) { result in
-                guard let values = result.value(else: next) else { return }
-                next(values.count == 1 ? .success(.record(values[0])) : .failure(.malformed))
-            }
-        case .swapRecord(let old, let new):
-            calls.send(SwapStandbyRecord(old: old, new: new), to: .catalogue) { next($0.map(StandbyAnswer.record)) }
+        case .readRecord: read(RowKeys.key(.standby), then: next)
+        case .swapRecord(let old, let new): swap(RowKeys.key(.standby), from: old, to: new, then: next)
+        case .claim(let archive, nil): read(RowKeys.key(.standby, archive), then: next)
+        case .claim(let archive, let claim?): swap(RowKeys.key(.standby, archive), from: nil, to: claim, then: next)
         case .draft(let request, let point):
             Drafts(catalogue: catalogue, point: point).serve(request) { reply($0.map(TableAnswer.draft)) }
         case .change(let definition, let changes, let point):
@@ -30,6 +27,21 @@ struct StandbyTables {
             run({ remove($0, at: point, then: $1) }, on: name, at: point, until: deadline, then: next)
         case .close:
             close(then: next)
+        }
+    }
+
+    private func read(_ key: ByteBuffer, then next: @escaping Completion<StandbyAnswer>) {
+        calls.send(ReadValues(keys: [key]), to: .catalogue) { result in
+            guard let values = result.value(else: next) else { return }
+            next(values.count == 1 ? .success(.record(values[0])) : .failure(.malformed))
+        }
+    }
+
+    private func swap(
+        _ key: ByteBuffer, from old: ByteBuffer?, to new: ByteBuffer, then next: @escaping Completion<StandbyAnswer>
+    ) {
+        calls.send(SwapStandbyRecord(key: key, old: old, new: new), to: .catalogue) {
+            next($0.map(StandbyAnswer.record))
         }
     }
 
