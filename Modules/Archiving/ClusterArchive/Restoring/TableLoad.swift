@@ -1,6 +1,7 @@
 import GroupSnapshots
 import StateMachines
 import TableEngine
+import TableItems
 
 /// Fills a draft with the items of an archived table, and installs it. If it fails, it discards the draft.
 package final class TableLoad {
