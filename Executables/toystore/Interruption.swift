@@ -15,6 +15,8 @@ final class Interruption: Sendable {
         var patience: UInt32 = Interruption.patience
     }
 
+    private static let isDelaying: TaskLocal<Bool> = TaskLocal(wrappedValue: false)
+
     private let state = Mutex(State())
 
     /// Handles the signals of this process from now on.
@@ -32,9 +34,10 @@ final class Interruption: Sendable {
         }
     }
 
-    /// Runs `body`. A signal cancels it, and ends the process once it has returned.
+    /// Runs `body`. A signal cancels it, and ends the process once the outermost such call has returned.
     func delaying<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
-        let task = Task(operation: body)
+        guard !Self.isDelaying.get() else { return try await body() }
+        let task = Task { try await Self.isDelaying.withValue(true) { try await body() } }
         state.withLock { $0.cancel = { task.cancel() } }
         let result = await withTaskCancellationHandler {
             await task.result

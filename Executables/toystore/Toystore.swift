@@ -23,7 +23,7 @@ struct Toystore: ParsableCommand {
               1  not found, several siblings, a failed condition, a refused change, or a watch that cannot continue
               2  wrong usage, or a restore that needs --revive or --no-revive to go on
               3  the cluster cannot serve the request, or cannot be reached
-              4  not all of the output could be written, or the files of a backup could not be used
+              4  not all of the output could be written, or the files of a backup or an archive could not be used
               5  an increment or a write with --atomic may or may not have taken effect
               6  the login or the request was denied
             SIGINT and SIGTERM end a command; a shell then reports 130 or 143.
@@ -62,7 +62,7 @@ struct Toystore: ParsableCommand {
                     Plan.self, Commit.self, Leave.self, Remove.self, Replace.self, Weight.self, Zone.self, Wait.self,
                 ]),
             CommandGroup(name: "Maintenance", subcommands: [Repair.self, Verify.self, Reap.self, Quarantine.self]),
-            CommandGroup(name: "Backup", subcommands: [Backup.self, Restore.self]),
+            CommandGroup(name: "Backup", subcommands: [Backup.self, Archive.self, Restore.self]),
             CommandGroup(name: "Security", subcommands: [Secret.self, Authority.self, Tokens.self, Security.self]),
         ])
 

@@ -52,6 +52,21 @@ import Testing
         #expect(try comparison().mixesHistories(hasKeys: true))
     }
 
+    @Test func `an archive is merged only into another cluster, and only by choice if that has reaped`() throws {
+        var cluster = other.description
+        let own = cluster.configuration.clusterID
+        func course(of id: UInt64, _ choice: RestorePlan.Choice) throws -> RestoreCourse {
+            try RestorePlan(forArchiveOf: id, into: cluster, with: .keys, choice: choice).course
+        }
+        #expect(throws: RestoreRefusal.archiveInOwnCluster) { try course(of: own, .open) }
+        #expect(throws: RestoreRefusal.archiveInOwnCluster) { try course(of: own, .revive) }
+        #expect(try course(of: own, .quarantine) == .quarantine)
+        #expect(try course(of: ~own, .open) == .mergeUntilFirstReaping)
+        cluster.generation = ReapGeneration(4)
+        #expect(throws: RestoreRefusal.otherClusterHasReaped) { try course(of: ~own, .open) }
+        #expect(try course(of: ~own, .revive) == .mergeRegardlessOfReaping)
+    }
+
     @Test func `a merge into another cluster in use is comparisoned, and refused unless the operator has chosen it`()
         throws
     {

@@ -123,7 +123,7 @@ import Testing
 
     @Test func `a restore that cannot read on says that it has written`() async {
         let failure = await #expect(throws: CommandFailure.self) {
-            try await Restore.writing(on: Self.silentConsole) { throw BackupFailure.storage(.damaged) }
+            try await Restoration.writing(on: Self.silentConsole) { throw BackupFailure.storage(.damaged) }
         }
         #expect(failure?.message.hasSuffix(" What was restored stays.") == true)
     }
@@ -285,7 +285,7 @@ import Testing
             var run = RestoreRun(plan, into: links.cluster, through: links)
             var failure: CommandFailure?
             do throws(CommandFailure) {
-                try await Restore.writing(on: Self.silentConsole) { try await run.restore([Self.cart]) }
+                try await Restoration.writing(on: Self.silentConsole) { try await run.restore([Self.cart]) }
             } catch {
                 failure = error
             }

@@ -16,7 +16,7 @@ import Testing
         return nested.isEmpty ? [[verb._commandName]] : nested
     }
     /// The verbs that only use files.
-    private static let local = [["secret"], ["ca"]]
+    private static let local = [["secret"], ["ca"], ["archive"]]
 
     /// Valid arguments for the verbs that need any.
     private static let arguments = [

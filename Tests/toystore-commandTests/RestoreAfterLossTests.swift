@@ -18,7 +18,7 @@ import Testing
         ]
         let gap = TableRecovery.Gap(shard: 0, givenUp: true, keptBy: hasGoneBack ? "ann" : nil)
         var calls: [String] = []
-        let reports = try await Restore.complete(first, after: [gap]) { part, isUndone in
+        let reports = try await Restoration.complete(first, after: [gap]) { part, isUndone in
             calls.append("\(isUndone ? "replace" : "restore") \(part.title)")
             return [PartReport(part: part, outcome: .restored)]
         }

@@ -51,6 +51,27 @@ struct OpenArchive: Sendable {
     }
 
     func index() async throws -> PointIndex { try await loop.read { reader.value.index } }
+
+    /// Runs `body`, and shows meanwhile how many points its job has read. `progress` runs on the loop.
+    func showing<Value>(
+        _ activity: String, on console: Console, progress: @escaping @Sendable () -> (done: Int, total: Int),
+        during body: () async throws -> Value
+    ) async throws -> Value {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                var display = ProgressDisplay(on: console)
+                defer { display.clear() }
+                while true {
+                    try await Task.sleep(for: .seconds(1))
+                    let points = try await loop.read(progress)
+                    let line = "\(activity): \(points.done) of \(points.total) points"
+                    display.show(line, line: line, at: .now)
+                }
+            }
+            defer { group.cancelAll() }
+            return try await body()
+        }
+    }
 }
 
 extension ArchivePlace {

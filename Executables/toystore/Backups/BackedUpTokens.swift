@@ -65,11 +65,13 @@ struct BackedUpTokens {
         try file.remove()
     }
 
-    /// Brings the tokens and revocations of a backup into a cluster, and says so.
-    static func restore(_ ledger: AccessLedger, through links: MemberLinks, on console: Console) async throws {
+    /// Brings the tokens and revocations of a backup or an archive into a cluster, and says so.
+    static func restore(
+        _ ledger: AccessLedger, of noun: String = "backup", through links: MemberLinks, on console: Console
+    ) async throws {
         guard ledger != AccessLedger() else { return }
         guard links.contact.configuration.tls != nil else {
-            return console.remark("the tokens of the backup were not restored, since that needs a login over TLS\n")
+            return console.remark("the tokens of the \(noun) were not restored, since that needs a login over TLS\n")
         }
         if ledger.needsTables { try links.require(.tables, to: "restore the tokens") }
         if ledger.needsChannelGrants { try links.require(.channelGrants, to: "restore the tokens") }
@@ -82,6 +84,8 @@ struct BackedUpTokens {
                     + "again: \(lost.map(\.name).joined(separator: ", "))\n")
         }
         let names = ledger.tokens.filter { answer.ledger[$0.id] != nil && !lost.contains($0) }.map(\.name)
-        if !names.isEmpty { console.remark("these tokens of the backup are valid: \(names.joined(separator: ", "))\n") }
+        if !names.isEmpty {
+            console.remark("these tokens of the \(noun) are valid: \(names.joined(separator: ", "))\n")
+        }
     }
 }

@@ -79,6 +79,10 @@ struct Backup: Verb {
             throw CommandFailure(
                 .usage, "--verify checks the whole backup, and takes no --member, --rate or --partial.")
         }
+        try Self.check(directory, asJSON: cluster.json, on: console)
+    }
+
+    static func check(_ directory: String, asJSON: Bool, on console: Console) throws(CommandFailure) {
         let backup: CheckedBackup
         do {
             backup = try CheckedBackup(at: directory, on: console)
@@ -86,7 +90,7 @@ struct Backup: Verb {
             throw CommandFailure(error, to: "verify \(directory)")
         }
         let report = BackupReport(backup.manifest, checked: backup)
-        try console.write(cluster.json ? report.json : report.text(for: console.screen))
+        try console.write(asJSON ? report.json : report.text(for: console.screen))
         guard backup.damagedFiles.isEmpty else {
             throw CommandFailure(.no, "the backup is damaged. The next backup into the directory replaces these files.")
         }

@@ -1,6 +1,7 @@
 import Backup
 
 /// A table or a database of the atomic Redis port in a backup, and the name or number that a restore gives it.
+/// For a part of an archive, the file only gives its ID and its sizes.
 enum BackupPart {
     case database(DatabaseFile, as: Int? = nil)
     case table(TableFile, as: String? = nil)

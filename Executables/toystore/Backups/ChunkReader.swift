@@ -5,21 +5,17 @@ import StateMachines
 final class ChunkReader {
     private let file: any ChunkedFile
     private let directory: BackupDirectory
-    private let rate: ByteRate?
-    private let progress: BackupProgress
     private var offset: Int = 0
 
-    init(of file: any ChunkedFile, in directory: BackupDirectory, at rate: ByteRate?, progress: BackupProgress) {
+    init(of file: any ChunkedFile, in directory: BackupDirectory) {
         self.file = file
         self.directory = directory
-        self.rate = rate
-        self.progress = progress
     }
 
     /// Passes the rows of a database, chunk by chunk.
-    func forEachChunk(_ body: (ByteBuffer) async throws -> Void) async throws {
+    func forEachChunk(at pace: RestorePace, _ body: (ByteBuffer) async throws -> Void) async throws {
         while let chunk = try file.chunk(at: &offset, in: directory) {
-            try await pace(chunk.readableBytes) { try await body(chunk) }
+            try await pace.send(chunk.readableBytes) { try await body(chunk) }
         }
     }
 
@@ -30,7 +26,7 @@ final class ChunkReader {
     }
 
     /// Passes the items that follow the definition, in batches that fit into a request.
-    func forEachBatch(_ body: ([JSONSlice]) async throws -> Void) async throws {
+    func forEachBatch(at pace: RestorePace, _ body: ([JSONSlice]) async throws -> Void) async throws {
         while var rest = try nextJSON()?.elements[...] {
             while !rest.isEmpty {
                 var batch: [JSONSlice] = []
@@ -39,19 +35,12 @@ final class ChunkReader {
                     batch.append(item)
                     byteCount += item.bytes.count + 1
                 }
-                try await pace(byteCount) { try await body(batch) }
+                try await pace.send(byteCount) { try await body(batch) }
             }
         }
     }
 
     private func nextJSON() throws(BackupFailure) -> JSONSlice? {
         try file.chunk(at: &offset, in: directory).map { JSONSlice(bytes: Array($0.readableBytesView)[...]) }
-    }
-
-    private func pace(_ byteCount: Int, _ send: () async throws -> Void) async throws {
-        let began: ContinuousClock.Instant = .now
-        try await send()
-        progress.advance(by: byteCount)
-        try await rate?.pause(after: byteCount, since: began)
     }
 }

@@ -221,6 +221,6 @@ extension CommandFailure {
         // Some of DynamoDB's messages are whole sentences.
         let text = "cannot \(purpose): \(error)"
         self.init(status, text.hasSuffix(".") ? text : text + ".")
-        isLoss = (error as? TableClient.Refusal)?.isLoss == true
+        isLoss = (error as? TableClient.Refusal)?.isLoss == true || (error as? ApplyFailure)?.kind == .damaged
     }
 }

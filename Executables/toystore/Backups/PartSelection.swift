@@ -1,7 +1,7 @@
 import ArgumentParser
 import Backup
 
-/// The options with which a restore takes only some tables and databases of a backup.
+/// The options with which a restore takes only some tables and databases.
 struct PartSelection: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -17,23 +17,26 @@ struct PartSelection: ParsableArguments {
     @Option(
         name: .customLong("as"),
         help: ArgumentHelp(
-            "Give one table another name and no time to live, or one database another number.", valueName: "name"))
+            "Give one table another name and no time to live, one database another number, or the keys of "
+                + "--as-writes another prefix.", valueName: "name"))
     var newName: String?
-    @Flag(help: "With --atomic-db or --table: replace what the cluster has there, in one step.")
+    @Flag(help: "Replace the table or the database in one step, or with --as-writes the values that the keys have.")
     var replace: Bool = false
     @Flag(help: "With --table: if lost data is in the way, do what repair --accept-loss does, to all tables.")
     var acceptLoss: Bool = false
 
     var isEmpty: Bool { atomicDb.isEmpty && table.isEmpty }
 
-    func check() throws(CommandFailure) {
-        guard !replace || !isEmpty else { throw CommandFailure(.usage, "--replace needs --atomic-db or --table.") }
+    func check(hasPrefix: Bool) throws(CommandFailure) {
+        guard !replace || !isEmpty || hasPrefix else {
+            throw CommandFailure(.usage, "--replace needs --atomic-db, --table or --as-writes.")
+        }
         guard !acceptLoss || !isEmpty else {
             throw CommandFailure(.usage, "--accept-loss needs --table. See also toystore repair --accept-loss.")
         }
-        guard let newName else { return }
+        guard let newName, !hasPrefix else { return }
         guard atomicDb.count + table.count == 1 else {
-            throw CommandFailure(.usage, "--as needs exactly one --atomic-db or --table.")
+            throw CommandFailure(.usage, "--as needs exactly one --atomic-db, --table or --as-writes.")
         }
         do {
             if table.isEmpty { _ = try AtomicDatabase.parse(newName) } else { _ = try TableName.parse(newName) }
@@ -42,8 +45,8 @@ struct PartSelection: ParsableArguments {
         }
     }
 
-    /// Returns the selected parts, each once. Throws if the backup lacks one.
-    func parts(in manifest: BackupManifest) throws(CommandFailure) -> [BackupPart] {
+    /// Throws if a backup lacks a selected part.
+    func checkPresence(in manifest: BackupManifest) throws(CommandFailure) {
         for number in atomicDb where !manifest.databases.contains(where: { $0.database == number }) {
             throw CommandFailure(
                 .no, "the backup has no keys of atomic database \(number). See toystore backup --verify.")
@@ -51,9 +54,15 @@ struct PartSelection: ParsableArguments {
         for name in table where !manifest.tables.files.contains(where: { $0.table == name }) {
             throw CommandFailure(.no, "the backup does not have the table \(name). See toystore backup --verify.")
         }
-        let databases: [BackupPart] = manifest.databases.filter { atomicDb.contains($0.database) }.map {
-            .database($0, as: newName.flatMap { Int($0) })
+    }
+
+    /// Returns the selected parts, each once.
+    func parts(among all: [BackupPart]) -> [BackupPart] {
+        all.filter { $0.isAmong(databases: atomicDb, tables: table) }.map { part -> BackupPart in
+            switch part {
+            case .database(let file, _): .database(file, as: newName.flatMap { Int($0) })
+            case .table(let file, _): .table(file, as: newName)
+            }
         }
-        return databases + manifest.tables.files.filter { table.contains($0.table) }.map { .table($0, as: newName) }
     }
 }

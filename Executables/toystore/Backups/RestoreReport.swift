@@ -4,10 +4,12 @@ import StateMachines
 
 /// What a restore has done, as text or as JSON. The numbers count keys.
 struct RestoreReport: Encodable {
-    /// The name of the backup's cluster, and when the backup began.
+    /// The name of the source's cluster, and when the backup began or the point was made.
     let cluster: String
     let time: String
-    let partitions: CoverageReport
+    /// A backup has the first, and an archive the second.
+    var partitions: CoverageReport?
+    var point: PointReport?
     /// The numbers of ``RestoreBatch/Tally``. Absent after `--as-writes`.
     var merged: Int?
     var known: Int?
@@ -37,28 +39,32 @@ struct RestoreReport: Encodable {
     var omittedTables: [String]?
 
     /// Creates the part about the backup, whose reader has come to its end.
-    private init(_ backup: CheckedBackup, read reader: BackupReader) {
+    init(_ backup: CheckedBackup, read reader: BackupReader?) {
         cluster = backup.manifest.cluster.name
         time = ValueReport.time(backup.manifest.cluster.time)
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
         if !backup.manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = backup.manifest.omittedDatabases }
         if !backup.manifest.tables.omitted.isEmpty { omittedTables = backup.manifest.tables.omitted }
+        guard let reader else { return }
         if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
         if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
     }
 
-    init(_ backup: CheckedBackup, read reader: BackupReader, by rewrite: Rewrite) {
-        self.init(backup, read: reader)
-        (written, present) = (rewrite.written, rewrite.present)
-        let parts: [PartReport] = BackupPart.all(in: backup.manifest).map {
-            PartReport(part: $0, outcome: .leftAlone(.notRequested, isMissing: false))
-        }
+    init(_ point: PointReport) {
+        cluster = point.cluster
+        time = point.time
+        self.point = point
+    }
+
+    /// The word for the source in a message.
+    var noun: String { point == nil ? "backup" : "archive" }
+
+    mutating func add(_ parts: [PartReport]) {
         atomicDatabases = parts.databases
         tables = parts.tables
     }
 
-    init(_ backup: CheckedBackup, read reader: BackupReader, by run: RestoreSession) {
-        self.init(backup, read: reader)
+    mutating func add(_ run: RestoreSession) {
         (merged, known, quarantined) = (run.tally.merged, run.tally.known, run.tally.quarantined)
         incompleteMembers = run.tally.incomplete.map(run.cluster.name(of:)).sorted()
         let stored = Set(run.tally.belowQuorum)
@@ -114,14 +120,15 @@ struct RestoreReport: Encodable {
 
     var text: String {
         let share: String = parts.contains { $0.shortfall != nil } ? "only a part of " : ""
-        var lines = ["restored \(share)the backup of cluster \(cluster) at \(time)"]
+        var lines = ["restored \(share)the \(noun) of cluster \(cluster) at \(time)"]
         if let written, let present {
             lines.append(
                 "\(Quantity.keys(written)) written again, \(Quantity.keys(present)) left alone for having a value")
-            if written + present == 0 { lines.append("the backup has no value with this prefix") }
+            if written + present == 0 { lines.append("the \(noun) has no value with this prefix") }
         }
         if let merged, merged > 0 || known == 0 && quarantined == 0 {
-            lines.append("\(Quantity.keys(merged)) merged at the owners, including deleted ones")
+            lines.append(
+                "\(Quantity.keys(merged)) merged at the owners\(point == nil ? ", including deleted ones" : "")")
         }
         if let conflicts, conflicts > 0 {
             lines.append(
@@ -130,13 +137,16 @@ struct RestoreReport: Encodable {
         if let known, known > 0 { lines.append("\(Quantity.keys(known)) without a value that the cluster lacks") }
         if let quarantined, let quarantinedAt {
             lines.append(
-                "\(Quantity.keys(quarantined)) in the quarantine of \(quarantinedAt), probably deleted since the backup"
+                "\(Quantity.keys(quarantined)) in the quarantine of \(quarantinedAt), probably deleted since "
+                    + (point == nil ? "the backup" : "the point")
             )
             lines.append("to list them or bring them back: toystore quarantine --node \(quarantineAddress ?? "")")
         }
         if let names = incompleteMembers, !names.isEmpty {
             lines.append("not everything has reached \(names.joined(separator: ", ")): run toystore repair --now")
         }
-        return (lines + parts.map(\.sentence) + omissions).map { "\($0)\n" }.joined() + partitions.text
+        lines += parts.map(\.sentence) + omissions
+        lines += point?.notes ?? []
+        return lines.map { "\($0)\n" }.joined() + (partitions?.text ?? "")
     }
 }

@@ -12,13 +12,12 @@ struct RestoreRun {
     private(set) var session: RestoreSession
 
     /// Asks the cluster what it has, and makes the plan. Throws a `RestoreRefusal` if there is none.
-    init(of backup: CheckedBackup, choice: RestorePlan.Choice, through links: MemberLinks) async throws {
+    init(of source: any RestoreSource, choice: RestorePlan.Choice, through links: MemberLinks) async throws {
         let members: [MemberStatus] = try await links.contact.status().members.filter(\.isPresent)
         let contents: RestorePlan.Contents = RestorePlan.Contents(of: members.map { ($0.keys, $0.tombstones) })
         // Again, and after the numbers: the cluster may have become empty by reaping while the backup was read.
         let cluster: ClusterDescription = try await links.describe()
-        let plan: RestorePlan = try RestorePlan(
-            for: backup.manifest, damaged: backup.damagedMembers, into: cluster, with: contents, choice: choice)
+        let plan: RestorePlan = try source.plan(into: cluster, with: contents, choice: choice)
         self.init(plan, into: cluster, through: links)
     }
 

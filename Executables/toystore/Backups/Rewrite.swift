@@ -6,7 +6,7 @@ import RedisCommands
 import ReplicaHandoff
 import StateMachines
 
-/// Writes the values of a backup again, for the keys with a prefix that have no value now.
+/// Writes the values of a backup or an archive again, for the keys with a prefix.
 struct Rewrite {
     /// The number of keys in progress at one time.
     private static let concurrency = 32
@@ -16,6 +16,10 @@ struct Rewrite {
     /// The time by which values have expired, in milliseconds since 1970.
     let time: UInt64
     let console: Console
+    /// What takes the place of the prefix in the keys that it writes.
+    var newPrefix: ByteBuffer?
+    /// Whether it also writes the keys that have a value now.
+    var replaces: Bool = false
     /// The numbers of keys that were written, and that were left alone because they have a value.
     private(set) var written = 0
     private(set) var present = 0
@@ -30,16 +34,17 @@ struct Rewrite {
     mutating func write(_ entries: [TransferEntry]) async throws {
         let wanted = entries.filter {
             $0.key.readableBytesView.starts(with: prefix.readableBytesView) && !$0.object.isDeleted(at: time)
-        }
+        }.map { renamed($0) }
         let count = try await withThrowingTaskGroup(of: Bool.self) { group in
             var count = 0
             for (index, entry) in wanted.enumerated() {
                 if index >= Self.concurrency, try await group.next() == true { count += 1 }
-                group.addTask { [client, time, console] in
+                group.addTask { [client, time, console, replaces] in
                     try Task.checkCancellation()
                     // A task that is not cancelled, because the next run would leave a key with its older values alone.
                     let whole: Task<Bool, any Error> = Task {
-                        try await Self.writeIfAbsent(entry, at: time, through: BulkClient(client: client), on: console)
+                        try await Self.write(
+                            entry, at: time, replacing: replaces, through: BulkClient(client: client), on: console)
                     }
                     return try await whole.value
                 }
@@ -51,9 +56,15 @@ struct Rewrite {
         present += wanted.count - count
     }
 
-    /// Returns `false` if the key has a value.
-    private static func writeIfAbsent(
-        _ entry: TransferEntry, at time: UInt64, through bulk: BulkClient, on console: Console
+    private func renamed(_ entry: TransferEntry) -> TransferEntry {
+        guard var key = newPrefix else { return entry }
+        key.writeBytes(entry.key.readableBytesView.dropFirst(prefix.readableBytes))
+        return TransferEntry(key: key, object: entry.object)
+    }
+
+    /// Returns `false` if the key has a value that stays.
+    private static func write(
+        _ entry: TransferEntry, at time: UInt64, replacing: Bool, through bulk: BulkClient, on console: Console
     ) async throws(CommandFailure) -> Bool {
         var writes = entry.restoringWrites(at: time)
         let malformed: [Int] = writes.indices.filter { writes[$0].flawOfCollection != nil }
@@ -71,8 +82,8 @@ struct Rewrite {
         // If the precondition fails, the coordinator either has a new value, or has missed the delete.
         let isWritten = try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
             let current = try await client.perform(read)
-            guard current.values.isEmpty else { return isSent && current.contents == [first.content] }
-            (first.seeing, first.precondition, isSent) = (current.seen, .absent, true)
+            guard replacing || current.values.isEmpty else { return isSent && current.contents == [first.content] }
+            (first.seeing, first.precondition, isSent) = (current.seen, replacing ? .none : .absent, true)
             _ = try await client.perform(first)
             return true
         }

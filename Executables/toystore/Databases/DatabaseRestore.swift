@@ -5,6 +5,7 @@ import StateMachines
 /// Restores a database of the atomic Redis port through a draft.
 struct DatabaseRestore: RestoreTarget {
     let file: DatabaseFile
+    let source: any RestoreSource
     let database: AtomicDatabase
 
     func survey() async throws -> OverwriteRule.Place {
@@ -15,10 +16,10 @@ struct DatabaseRestore: RestoreTarget {
             found.keyCount == 0 ? .nothing : .data, history: found.installed == 0 ? .nothing : copy)
     }
 
-    func install(_ chunks: ChunkReader, replacing: Bool) async throws -> Bool {
+    func install(at pace: RestorePace, replacing: Bool) async throws -> Bool {
         try await database.install(replacing: replacing, source: file.id) { draft in
             var request: CopyRequest = CopyRequest(.writeRows, in: database.number, copy: draft)
-            try await chunks.forEachChunk { rows in
+            try await source.forEachChunk(of: file, at: pace) { rows in
                 request.bytes = rows
                 try await database.send(request)
             }

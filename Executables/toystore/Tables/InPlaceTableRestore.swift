@@ -13,6 +13,7 @@ import StateMachines
 struct InPlaceTableRestore: RestoreTarget {
     private static let tagLimit: Int = 50
 
+    let chunks: ChunkReader
     let table: RemoteTable
     let current: TableDefinition?
     let links: MemberLinks
@@ -33,7 +34,7 @@ struct InPlaceTableRestore: RestoreTarget {
         OverwriteRule.Place(current?.content ?? .nothing, history: wasRestored ? .thisCopy : .nothing)
     }
 
-    func install(_ chunks: ChunkReader, replacing _: Bool) async throws -> Bool {
+    func install(at pace: RestorePace, replacing _: Bool) async throws -> Bool {
         do {
             if current?.content == .data {
                 try links.require(.tableDrafts, to: "replace table \(table.name) in one step")
@@ -43,7 +44,7 @@ struct InPlaceTableRestore: RestoreTarget {
         }
         do {
             try await clear()
-            try await create(from: chunks)
+            try await create(at: pace)
         } catch {
             throw CommandFailure(error, to: "restore table \(table.name)").adding("The table may be incomplete.")
         }
@@ -66,7 +67,7 @@ struct InPlaceTableRestore: RestoreTarget {
         }
     }
 
-    private func create(from chunks: ChunkReader) async throws {
+    private func create(at pace: RestorePace) async throws {
         let definition: TableDefinition = try chunks.definition()
         // If the table has no room for another tag, the mark borrows the key of its last one.
         var tags: [JSONSlice] = definition.tags
@@ -82,7 +83,7 @@ struct InPlaceTableRestore: RestoreTarget {
         )["TableDescription"]
         var writer: ItemWriter = ItemWriter(into: table, definition)
         var count: Int = 0
-        try await chunks.forEachBatch { items in
+        try await chunks.forEachBatch(at: pace) { items in
             for item in items {
                 count += 1
                 try await writer.add(item, number: count)

@@ -3,6 +3,7 @@ import Backup
 /// Restores a table through a draft, so that the table with its name stays as it is until the new one is whole.
 struct TableRestore: RestoreTarget {
     let file: TableFile
+    let chunks: ChunkReader
     let table: RemoteTable
     /// The only table that it may replace.
     let current: TableDefinition?
@@ -13,13 +14,21 @@ struct TableRestore: RestoreTarget {
     private var source: JSONSlice { JSONSlice(string: file.id.description) }
 
     func survey() async throws -> OverwriteRule.Place {
+        try await Self.place(of: table, current, for: file.id, wasRestoredInPlace: wasRestoredInPlace)
+    }
+
+    /// Returns what the cluster has under a table's name, and whether it came from the copy with an ID.
+    static func place(
+        of table: RemoteTable, _ current: TableDefinition?, for id: UInt64, wasRestoredInPlace: Bool = false
+    ) async throws -> OverwriteRule.Place {
+        let source = JSONSlice(string: id.description)
         let last: JSONSlice? =
             try await table.call("DescribeTableSource")["Source"] ?? (wasRestoredInPlace ? source : nil)
         return OverwriteRule.Place(
             current?.content ?? .nothing, history: last.map { $0 == source ? .thisCopy : .anotherCopy } ?? .nothing)
     }
 
-    func install(_ chunks: ChunkReader, replacing: Bool) async throws -> Bool {
+    func install(at pace: RestorePace, replacing: Bool) async throws -> Bool {
         try await Self.checkProtection(of: table, current)
         let definition: TableDefinition = try chunks.definition()
         let more: [(String, JSONSlice?)] = [
@@ -29,7 +38,7 @@ struct TableRestore: RestoreTarget {
         let draft: JSONSlice? = try await table.call("BeginTableDraft", definition.creation + more)["Draft"]
         var effect: String = "The table is unchanged."
         do {
-            try await chunks.forEachBatch {
+            try await chunks.forEachBatch(at: pace) {
                 try await table.call("LoadTableDraft", [("Draft", draft), ("Items", JSONSlice(elements: $0))])
             }
             // The restore that has made a fragment may have completed it meanwhile.

@@ -26,7 +26,7 @@ package struct ChosenPoint: Equatable, Sendable {
     package let parts: [ArchivedPart]
     /// The last time at which the cluster is known to have had this state.
     package let heldUntil: UInt64
-    package let shortfall: Shortfall?
+    package private(set) var shortfall: Shortfall?
 
     /// Chooses the point for a time in milliseconds since 1970, or the latest.
     package static func choose(
@@ -59,8 +59,12 @@ package struct ChosenPoint: Equatable, Sendable {
         self.heldUntil = heldUntil
         parts = manifest.parts(in: scope)
         let skipped = nearest - manifest.point.number
-        let isOutage = max(time ?? 0, heldUntil) - heldUntil > Self.intervalsOfOutage * manifest.contents.interval
-        shortfall = skipped > 0 ? .partialPoints(skipped) : isOutage ? .outage : nil
+        shortfall = skipped > 0 ? .partialPoints(skipped) : hasOutage(before: time ?? 0) ? .outage : nil
+    }
+
+    /// Returns whether more than a few intervals lie between ``heldUntil`` and a time.
+    package func hasOutage(before time: UInt64) -> Bool {
+        max(time, heldUntil) - heldUntil > Self.intervalsOfOutage * manifest.contents.interval
     }
 
     private static func find(

@@ -55,9 +55,9 @@ package struct RestorePlan: Sendable {
         self.contents = contents
         self.choice = choice
         switch (choice, isSameCluster: isSameCluster) {
-        case (.quarantine, _): course = .quarantine
+        case (_, isSameCluster: false): course = try Self.course(intoAnother: cluster, with: contents, choice: choice)
+        case (.quarantine, isSameCluster: true): course = .quarantine
         case (.revive, isSameCluster: true): throw .revivalInOwnCluster
-        case (.revive, isSameCluster: false): course = .mergeRegardlessOfReaping
         case (.open, isSameCluster: true):
             // A damaged log may have lost the record that hid a value which was reaped long ago.
             let readsDamagedLog =
@@ -66,10 +66,31 @@ package struct RestorePlan: Sendable {
             let isCurrent = backup.generation.overlaps(cluster.generation) && !readsDamagedLog
             let mayMerge = isCurrent || PlantedBug.oldBackupIsMerged.isPlanted
             course = mayMerge ? .mergeIntoOwn(backupGeneration: backup.generation) : .quarantine
-        case (.open, isSameCluster: false):
+        }
+    }
+
+    /// Creates the plan for a point of the archive of the cluster with an ID.
+    package init(
+        forArchiveOf clusterID: UInt64, into cluster: ClusterDescription, with contents: Contents, choice: Choice
+    ) throws(RestoreRefusal) {
+        let isOwn = cluster.configuration.clusterID == clusterID
+        guard !isOwn || choice == .quarantine else { throw .archiveInOwnCluster }
+        isSameCluster = isOwn
+        self.contents = contents
+        self.choice = choice
+        course = isOwn ? .quarantine : try Self.course(intoAnother: cluster, with: contents, choice: choice)
+    }
+
+    private static func course(intoAnother cluster: ClusterDescription, with contents: Contents, choice: Choice)
+        throws(RestoreRefusal) -> RestoreCourse
+    {
+        switch choice {
+        case .quarantine: return .quarantine
+        case .revive: return .mergeRegardlessOfReaping
+        case .open:
             guard cluster.generation == .first else { throw .otherClusterHasReaped }
             // The tombstones of a cluster in use may be for keys of an earlier restore, and be reaped during this one.
-            course = contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
+            return contents == .nothing ? .mergeRegardlessOfReaping : .mergeUntilFirstReaping
         }
     }
 

@@ -1,0 +1,58 @@
+import ClusterArchive
+import ClusterClient
+import Ring
+import StateMachines
+import TableEngine
+import TableItems
+
+/// Sends the requests of a restore from an archive.
+struct ApplyClient: Sendable {
+    private static let purpose: String = "restore from an archive"
+    private static let mismatch: CommandFailure = CommandFailure(
+        .cannotServe, "the node's answer does not fit its question. Make sure that it has the release of toystore.")
+
+    private let links: MemberLinks
+
+    init(_ links: MemberLinks) throws(CommandFailure) {
+        try links.require(.snapshots, to: Self.purpose)
+        self.links = links
+    }
+
+    /// Returns the first claim that the cluster has got for an archive.
+    func claim(_ claim: RestoreClaim?, for archive: UInt64) async throws -> RestoreClaim? {
+        guard case .claim(let first) = try await ask(.claim(archive: archive, claim)) else { throw Self.mismatch }
+        return first
+    }
+
+    func id(ofTable name: String) async throws -> UInt64? {
+        guard case .table(let table) = try await ask(.draft(.lookUp(table: name))) else { throw Self.mismatch }
+        return table?.schema.id
+    }
+
+    /// Sends a request once. A failure to reach the node is an answer too.
+    func send(_ request: ApplyRequest) async -> ApplyAnswer {
+        do {
+            return try await exchange(request)
+        } catch {
+            return .failed(ApplyFailure(error.status == .cannotServe ? .unavailable : .refused, "\(error)"))
+        }
+    }
+
+    /// Repeats a request for a while if the cluster is unavailable, and throws any failure.
+    private func ask(_ request: ApplyRequest) async throws -> ApplyAnswer {
+        var pauses = TableClient.pauses[...]
+        while true {
+            let answer: ApplyAnswer = try await BulkClient(client: links.contact).attempt(to: Self.purpose) {
+                (_) async throws(ClientFailure) in try await exchange(request)
+            }
+            guard case .failed(let failure) = answer else { return answer }
+            guard failure.kind == .unavailable, let pause = pauses.popFirst() else { throw failure }
+            try await Task.sleep(for: pause)
+        }
+    }
+
+    private func exchange(_ request: ApplyRequest) async throws(ClientFailure) -> ApplyAnswer {
+        let bytes = try await links.contact.apply(request.packed, timeout: links.timeout)
+        return (try? ApplyAnswer(packed: bytes)) ?? .failed(ApplyFailure(.refused, Self.mismatch.message))
+    }
+}

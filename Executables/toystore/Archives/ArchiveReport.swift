@@ -1,0 +1,186 @@
+import ClusterArchive
+import ProcessOutput
+import StateMachines
+
+/// What an archive has, as text or as JSON.
+struct ArchiveReport: Encodable {
+    struct Window: Encodable {
+        let from: String
+        let to: String
+
+        init(_ times: ClosedRange<UInt64>) {
+            from = ValueReport.time(times.lowerBound)
+            to = ValueReport.time(times.upperBound)
+        }
+    }
+
+    struct LastPoint: Encodable {
+        let number: Int
+        let time: String
+        let whole: Bool
+        /// The last time at which the cluster is known to have had this state, and the time since by this host's clock.
+        let heldUntil: String
+        let ageSeconds: Double
+    }
+
+    /// A part of the last point.
+    struct Part: Encodable {
+        enum State: String, Encodable {
+            case restorable, copying, unreadable
+        }
+
+        let name: String
+        var table: String?
+        var database: Int?
+        let state: State
+        let window: Window?
+        /// The rows of its last full copy, and their size in the archive.
+        let baseRows: Int?
+        let baseBytes: Int?
+
+        static func all(of manifest: PointManifest, in index: PointIndex) -> [Part] {
+            manifest.parts.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { Part($0, in: index) }
+        }
+
+        private init(_ part: ArchivedPart, in index: PointIndex) {
+            switch part.id {
+            case .tokens: name = "tokens"
+            case .keys: name = "plain keys"
+            case .database(let number):
+                name = "atomic database \(number)"
+                database = number
+            case .table:
+                name = "table \(part.name)"
+                table = part.name
+            }
+            state = part.isRestorable ? .restorable : part.isReadable ? .copying : .unreadable
+            window = index.window(of: part).map(Window.init)
+            baseRows = part.base?.rowCount
+            baseBytes = part.base?.storedBytes
+        }
+    }
+
+    struct Named: Encodable {
+        let id: String
+        let name: String
+        let table: String
+        let time: String
+    }
+
+    let cluster: String
+    let encrypted: Bool
+    let bytes: Int
+    /// The times at which everything can be restored. Absent until a point is whole.
+    let window: Window?
+    let points: Int
+    let partialPoints: Int
+    let lastPoint: LastPoint?
+    var parts: [Part] = []
+    let namedBackups: [Named]
+    /// Only present after `--verify`.
+    var verification: VerdictReport?
+
+    init(_ label: ArchiveLabel, _ index: PointIndex, bytes: Int, now: UInt64) {
+        cluster = label.clusterName
+        encrypted = label.isEncrypted
+        self.bytes = bytes
+        window = index.window.map(Window.init)
+        points = index.points.count
+        partialPoints = index.points.count { !$0.isWhole }
+        lastPoint = index.points.last.map { point in
+            let end = index.heldUntil(point)
+            return LastPoint(
+                number: point.number, time: ValueReport.time(point.time), whole: point.isWhole,
+                heldUntil: ValueReport.time(end), ageSeconds: Double(now - min(end, now)) / 1000)
+        }
+        namedBackups = (index.note?.backups ?? []).map {
+            Named(id: $0.printedID, name: $0.name, table: $0.tableName, time: ValueReport.time($0.time))
+        }
+    }
+
+    func text(for screen: Screen) -> String {
+        var sections = [summary]
+        if !parts.isEmpty { sections.append(contents.text(for: screen)) }
+        if !namedBackups.isEmpty {
+            var table = Table(columns: [.left, .left, .left, .left])
+            table.add(header: ["NAMED BACKUP", "TABLE", "TIME", "ID"])
+            for backup in namedBackups { table.add([backup.name, backup.table, backup.time, backup.id]) }
+            sections.append(table.text(for: screen))
+        }
+        if let verification { sections.append(verification.text) }
+        return sections.joined(separator: "\n")
+    }
+
+    private var summary: String {
+        var lines: [String] = [
+            "archive of cluster \(cluster), \(encrypted ? "encrypted" : "not encrypted")",
+            "window: " + (window.map { "\($0.from) to \($0.to)" } ?? "none, until the first copy is complete"),
+        ]
+        if let last = lastPoint {
+            let held = last.heldUntil == last.time ? "" : "still current "
+            lines.append("last point: \(last.time), \(held)\(Quantity.seconds(last.ageSeconds)) ago")
+        }
+        let partial = partialPoints == 0 ? "" : ", \(partialPoints) of them partial"
+        lines.append("size: \(Quantity.bytes(UInt64(bytes))) for \(Wording.count(points, "point"))\(partial)")
+        return lines.map { $0 + "\n" }.joined()
+    }
+
+    private var contents: Table {
+        // Such a database may have got keys since its full copy.
+        let empty = parts.filter { $0.database != nil && $0.baseRows == 0 && $0.state == .restorable }.map(\.name)
+        var table = Table(columns: [.left, .left, .left, .right, .right])
+        table.add(header: ["PART", "STATE", "FROM", "BASE ROWS", "BASE SIZE"])
+        for part in parts where !empty.contains(part.name) {
+            let rows: String = part.baseRows.map { Quantity.count(UInt64($0)) } ?? "-"
+            let size: String = part.baseBytes.map { Quantity.bytes(UInt64($0)) } ?? "-"
+            table.add([part.name, part.state.rawValue, part.window?.from ?? "-", rows, size])
+        }
+        if !empty.isEmpty { table.add([Wording.count(empty.count, "atomic database"), "restorable", "", "0", "0 B"]) }
+        return table
+    }
+}
+
+/// What the verification of an archive has found.
+struct VerdictReport: Encodable {
+    /// Consecutive points that cannot be restored in full. A time is absent if its manifest is.
+    struct Loss: Encodable {
+        let firstPoint: Int
+        let lastPoint: Int
+        let from: String?
+        let to: String?
+        /// Absent if all parts are lost.
+        let parts: [String]?
+    }
+
+    let sound: Bool
+    let flaws: [String]
+    let losses: [Loss]
+    let lostBackups: [String]
+
+    init(_ verdict: ArchiveVerdict, _ index: PointIndex) {
+        func time(of number: Int) -> String? {
+            index.points.first { $0.number == number }.map { ValueReport.time($0.time) }
+        }
+        let reasons: [ArchiveFailure] = verdict.flaws + verdict.losses.map(\.reason) + verdict.lostBackups.map(\.reason)
+        sound = verdict.isSound
+        flaws = Set(reasons.map(\.description)).sorted()
+        losses = verdict.losses.map {
+            Loss(
+                firstPoint: $0.points.lowerBound, lastPoint: $0.points.upperBound, from: time(of: $0.points.lowerBound),
+                to: time(of: $0.points.upperBound), parts: $0.parts)
+        }
+        lostBackups = verdict.lostBackups.map(\.backup.name)
+    }
+
+    var text: String {
+        guard !sound else { return "all files were read, and each point has all that it needs\n" }
+        var lines = flaws
+        for loss in losses {
+            let from = loss.from ?? "point \(loss.firstPoint)"
+            let to = loss.to ?? "point \(loss.lastPoint)"
+            lines.append("lost from \(from) to \(to): \(loss.parts?.joined(separator: ", ") ?? "everything")")
+        }
+        lines += lostBackups.map { "lost: the named backup \($0)" }
+        return lines.map { $0 + "\n" }.joined()
+    }
+}

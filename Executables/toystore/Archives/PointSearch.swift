@@ -1,0 +1,135 @@
+import ClusterArchive
+import StateMachines
+
+/// Finds the one point from which a restore takes everything.
+struct PointSearch {
+    struct Found {
+        let manifest: PointManifest
+        let parts: [ArchivedPart]
+        let report: PointReport
+        /// Whether tables keep their time to live. For an earlier time they do not, since it may have been the mistake.
+        let keepsExpiry: Bool
+    }
+
+    let archive: OpenArchive
+    /// The cluster's time, in milliseconds since 1970.
+    let now: UInt64
+
+    /// Returns the newest point that has all of some scopes, and is not after a time.
+    func point(for scopes: [PointScope], at wanted: PastTime?) async throws -> Found {
+        var chosen = try await choose(for: scopes, at: wanted?.milliseconds(at: now))
+        let shortfalls = chosen.compactMap(\.shortfall)
+        while chosen.contains(where: { $0.manifest.point != chosen[0].manifest.point }) {
+            chosen = try await choose(for: scopes, at: chosen.map(\.manifest.point.time).min())
+        }
+        let manifest = chosen[0].manifest
+        var reason: PointReport.Reason?
+        if !shortfalls.isEmpty || wanted == nil && chosen[0].hasOutage(before: now) {
+            reason = shortfalls.allSatisfy { $0 == .outage } ? .outage : .partialPoints
+        }
+        let report = PointReport(
+            manifest.point, of: archive.label, heldUntil: chosen[0].heldUntil, olderBecause: reason)
+        let ids = Set(chosen.flatMap(\.parts).map(\.id))
+        return Found(
+            manifest: manifest, parts: manifest.parts.filter { ids.contains($0.id) }, report: report,
+            keepsExpiry: wanted == nil)
+    }
+
+    /// Returns the point with which a whole restore goes on. Throws if a time is given that has another.
+    func point(of claim: RestoreClaim, at wanted: PastTime?) async throws -> Found {
+        if let wanted {
+            let found = try await point(for: [.everything], at: wanted)
+            try claim.check(found.manifest.point)
+            return found
+        }
+        let chosen: ChosenPoint
+        do {
+            chosen = try await choose(for: [.everything], at: claim.time)[0]
+        } catch let failure as ArchiveFailure where failure.kind == .outsideWindow {
+            throw CommandFailure(.no, "\(claim.sentence), which has left the archive's window. Use a new cluster.")
+        }
+        let report = PointReport(
+            chosen.manifest.point, of: archive.label, heldUntil: chosen.heldUntil, olderBecause: .earlierRestore)
+        return Found(manifest: chosen.manifest, parts: chosen.parts, report: report, keepsExpiry: claim.keepsExpiry)
+    }
+
+    func point(ofBackup name: String, of table: String) async throws -> Found {
+        let backups: [NamedBackup] = try await archive.index().note?.backups ?? []
+        let named = backups.filter { $0.tableName == table && ($0.name == name || $0.printedID == name) }
+        guard let backup = named.first, named.count == 1 else {
+            throw CommandFailure(
+                named.isEmpty ? .no : .usage,
+                "\(named.count) backups of the table \(table) have the name or ID “\(name)”. See toystore archive.")
+        }
+        let manifest: PointManifest = try await archive.run { $0.manifest(of: backup.point, then: $1) }
+        guard let part = manifest[.table(backup.tableID)] else {
+            throw ArchiveFailure(.damaged, "the point of the backup lacks its table")
+        }
+        let report = PointReport(
+            manifest.point, of: archive.label, heldUntil: manifest.point.time, olderBecause: nil,
+            namedBackup: backup.printedID)
+        return Found(manifest: manifest, parts: [part], report: report, keepsExpiry: false)
+    }
+
+    private func choose(for scopes: [PointScope], at time: UInt64?) async throws -> [ChosenPoint] {
+        var chosen: [ChosenPoint] = []
+        for scope in scopes {
+            do {
+                let point: ChosenPoint = try await archive.run {
+                    ChosenPoint.choose(for: scope, at: time, in: $0, then: $1)
+                }
+                chosen.append(point)
+            } catch let failure as ArchiveFailure where failure.kind == .outsideWindow {
+                guard case .table(let name) = scope, let last = try? await lastTime(of: scope, before: time) else {
+                    throw failure
+                }
+                let text = ValueReport.time(last)
+                throw CommandFailure(
+                    .no, "the table \(name) was deleted after \(text). To restore it, give --at \(text)")
+            }
+        }
+        return chosen
+    }
+
+    /// Returns the last time at which a table that is gone could be restored. It looks back in growing steps, and then
+    /// bisects, so it can miss a table whose life was short compared to its age.
+    private func lastTime(of table: PointScope, before time: UInt64?) async throws -> UInt64? {
+        let points: [PointName] = try await archive.index().points.filter { $0.time <= time ?? .max }.reversed()
+        func part(at distance: Int) async throws -> ArchivedPart? {
+            let manifest: PointManifest = try await archive.run { $0.manifest(of: points[distance].number, then: $1) }
+            return manifest.parts(in: table).first
+        }
+        guard !points.isEmpty, try await part(at: 0) == nil else { return nil }
+        var absent = 0
+        var present = points.count
+        var last: Int?
+        while absent + 1 < present {
+            let distance = min(absent + 1 + absent / 4, (absent + present) / 2)
+            if let found = try await part(at: distance) {
+                present = distance
+                last = found.lastRestorablePoint
+            } else {
+                absent = distance
+            }
+        }
+        return points.first { $0.number == last }?.time
+    }
+}
+
+extension RestoreClaim {
+    fileprivate var sentence: String {
+        "a restore into this cluster has begun with the point of \(ValueReport.time(time))"
+    }
+
+    func check(_ point: PointName) throws(CommandFailure) {
+        guard point.time != time else { return }
+        throw CommandFailure(
+            .usage,
+            "\(sentence), and two points must not be mixed. Run the command without --at to complete that restore, "
+                + "or use a new cluster.")
+    }
+}
+
+extension NamedBackup {
+    var printedID: String { String(id, radix: 16) }
+}

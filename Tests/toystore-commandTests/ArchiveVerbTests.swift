@@ -1,0 +1,125 @@
+import ArgumentParser
+import ClusterArchive
+import FoundationEssentials
+import StateMachines
+import Testing
+
+@testable import toystore
+
+@Suite(.timeLimit(.minutes(1))) struct ArchiveVerbTests {
+    private let folder: ArchiveFolder
+
+    init() throws {
+        folder = try ArchiveFolder()
+        try folder.addPoint(["cart/1": "milk", "cart/2": "tea", "user/1": "ann"])
+        try folder.addPoint(["cart/1": "oops", "cart/2": nil])
+    }
+
+    private func search(_ body: (PointSearch) async throws -> PointSearch.Found) async throws -> PointSearch.Found {
+        try await ArchiveOptions.parse([]).withArchive(at: folder.path, on: .system) {
+            try await body(PointSearch(archive: $0, now: 1_000_000))
+        }
+    }
+
+    @Test func `a time is an age, or RFC 3339 with any zone`() throws {
+        #expect(try PastTime.parse("10m").milliseconds(at: 700_000) == 100_000)
+        #expect(try PastTime.parse("99999999999d").milliseconds(at: 700_000) == 0)
+        for text in ["2000-02-29T00:00:00.5Z", "2000-02-29 01:30:00.500999+01:30", "2000-02-28t23:00:00.50-01:00"] {
+            #expect(try PastTime.parse(text) == .since1970(951_782_400_500), "\(text)")
+        }
+        for text in ["", "10", "2000-02-29T00:00:00", "2001-02-29T00:00:00Z", "2000-02-29T00:00:00+25:00"] {
+            #expect(throws: ValidationError.self) { try PastTime.parse(text) }
+        }
+    }
+
+    @Test(arguments: ["archive", "restore"])
+    func `a verification shows the window, and what a missing file costs`(verb: String) async throws {
+        let sound = await toystoreProgram([verb, folder.path, "--verify"])
+        #expect(sound.status == .success, "\(sound.complaint)")
+        #expect(sound.text.contains("window: 1970-01-01T00:01:00.000Z to 1970-01-01T00:02:00.000Z"))
+        #expect(sound.text.contains("table orders"))
+        try folder.removeData(of: 2)
+        let damaged = await toystoreProgram([verb, folder.path, "--verify"])
+        #expect(damaged.status == .no)
+        #expect(damaged.text.contains("lost from 1970-01-01T00:02:00.000Z to 1970-01-01T00:02:00.000Z: the plain keys"))
+    }
+
+    @Test func `a prefix comes back as it was, beside the present values or over them`() async throws {
+        try await StoringNode.run { node in
+            node.write("oops", at: "cart/1", seconds: 1)
+            let kept = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m")
+            #expect(kept.text.hasPrefix("restored the archive of cluster shop at 1970-01-01T00:01:00"), "\(kept)")
+            #expect(kept.text.contains("1 key written again, 1 key left alone"))
+            _ = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m", "--as", "old:")
+            #expect(await node.toystore("get", "old:1").text == "milk")
+            #expect(await node.toystore("get", "cart/1").text == "oops")
+            _ = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m", "--replace")
+            #expect(await node.toystore("get", "cart/1").text == "milk")
+            #expect(await node.toystore("get", "user/1").status == .no)
+        }
+    }
+
+    @Test func `the latest point has no deleted key, and its report counts the expired ones`() async throws {
+        try folder.addPoint(["cart/3": "fish"], expiry: 500_000)
+        try await StoringNode.run { node in
+            let output = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--json")
+            for field in [#""written" : 1"#, #""expiredKeys" : 1"#, #""olderBecause" : "outage""#] {
+                #expect(output.text.contains(field), "\(output)")
+            }
+        }
+    }
+
+    @Test(
+        arguments: [
+            ([], .usage, "the archive's own cluster"), (["--revive"], .usage, "the archive's own cluster"),
+            (["--as-writes", "", "--at", "1h"], .no, "outside the archive's window"),
+            (["--as-writes", ""], .no, "is missing"), (["--table", "never"], .no, "it did not exist then"),
+            (["--table", "orders", "--named-backup", "b"], .no, "0 backups"),
+            (["--named-backup", "b"], .usage, "exactly one --table"), (["--follow", "--at", "1m"], .usage, "takes no"),
+            (["--verify", "--table", "orders"], .usage, "takes no"), (["--accept-damage"], .usage, "is for a backup"),
+        ] as [([String], ExitStatus, String)])
+    func `a restore that cannot succeed writes nothing`(options: [String], status: ExitStatus, text: String)
+        async throws
+    {
+        try folder.removeData(of: 1)
+        try await StoringNode.run { node in
+            let output = await toystoreProgram(["restore", folder.path, "--node", node.address] + options)
+            #expect(output.status == status && output.complaint.contains(text), "\(output.complaint)")
+            #expect(node.requests.isEmpty && node.backupOperations.count <= 1)
+        }
+    }
+
+    @Test func `a backup has no other time`() async throws {
+        try folder.put(ByteBuffer(), as: "backup/manifest")
+        let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])
+        #expect(output.status == .usage && output.complaint.contains("is a backup"))
+    }
+
+    @Test(arguments: [1, 12, 30])
+    func `the error for a deleted table has the last time at which it existed`(laterPoints: Int) async throws {
+        for _ in 0..<laterPoints { try folder.addPoint(edit: { $0.remove(.table(1)) }) }
+        let failure = await #expect(throws: CommandFailure.self) {
+            try await search { try await $0.point(for: [.table(named: "orders")], at: nil) }
+        }
+        #expect(failure?.message.hasSuffix("--at 1970-01-01T00:02:00.000Z") == true)
+    }
+
+    @Test func `several tables come from one point, even if one of them has a later`() async throws {
+        try folder.addPoint(edit: { $0.markUnreadable(.table(2)) })
+        let found = try await search {
+            try await $0.point(for: [.table(named: "orders"), .table(named: "users")], at: nil)
+        }
+        #expect(found.report.number == 2 && found.report.olderBecause == .partialPoints && found.parts.count == 2)
+    }
+
+    @Test func `a repeated restore keeps its first point and its time to live, and refuses another point`() async throws
+    {
+        let claim = RestoreClaim(time: 60_000, keepsExpiry: false)
+        let found = try await search { try await $0.point(of: claim, at: nil) }
+        #expect(found.report.number == 1 && !found.keepsExpiry)
+        let failure = await #expect(throws: CommandFailure.self) {
+            try await search { try await $0.point(of: claim, at: .since1970(120_000)) }
+        }
+        #expect(failure?.message.contains("must not be mixed") == true)
+    }
+}
