@@ -242,7 +242,8 @@ let package = Package(
             "ClusterArchive",
             [
                 "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
-                "Hashing", "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups", "TableEngine",
+                "Hashing", "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups",
+                "TableEngine",
             ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
@@ -508,7 +509,7 @@ let package = Package(
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
                 "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL, "RowGroups", "TableEngine", "GroupKinds",
-                "GroupSnapshots", "DynamoProtocol", "TableItems",
+                "GroupSnapshots", "DynamoProtocol", "TableItems", "ArchivePlaces", "ClusterArchive",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -520,6 +521,7 @@ let package = Package(
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
+                "ClusterArchive",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",
