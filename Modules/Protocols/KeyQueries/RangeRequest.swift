@@ -25,6 +25,8 @@ public struct RangeRequest: Hashable, Sendable {
     public var options: RequestOptions
     /// Whether a key is listed only if its last write is a value that has not expired. It is not sent over RPC.
     package var isOfLastWrites: Bool = false
+    /// Whether deleted and expired keys are listed too, until they are reaped. It is not sent over RPC.
+    package var includesDeleted: Bool = false
 
     /// Creates a request, by default for the first page of all keys, without their values.
     public init(

@@ -87,7 +87,7 @@ struct RangeDraft: ListingDraft {
             }
         }
         var (page, byteCount): (ListedRange, Int) = (ListedRange(time: time), 0)
-        for entry in merged where !entry.object.isDeleted(at: time) {
+        for entry in merged where request.includesDeleted || !entry.object.isDeleted(at: time) {
             if request.isOfLastWrites, entry.object.latest(at: time) == nil { continue }
             byteCount += entry.byteCount
             if let previous = page.entries.last, page.entries.count == request.limit || byteCount > Self.byteLimit {
