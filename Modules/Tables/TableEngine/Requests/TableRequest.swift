@@ -24,7 +24,7 @@ package enum TableRequest: Sendable {
     case draft(DraftRequest)
     /// Answered by `recovery`.
     case recover(RecoveryRequest)
-    /// Answered by `standby`, or by `draft` if it is about one.
+    /// Answered by `standby`, or by `draft` or `names` if it is about those.
     indirect case standby(StandbyRequest)
 
     /// Whether any plane of a node may serve it. The other requests go to the plane that makes the visits, because they

@@ -9,6 +9,8 @@ package enum StandbyRequest: Sendable {
     case readRecord
     /// Replaces the record if it is the old one. Answered by what it is afterwards.
     case swapRecord(old: ByteBuffer?, new: ByteBuffer)
+    /// Answered by `names`. No follower of an earlier point can add a table afterwards.
+    case list(point: UInt64)
     case draft(DraftRequest, point: UInt64)
     /// Gives the table of that name the settings of a definition, and applies changes, whose keys have to ascend.
     /// A change that was begun has to succeed before its item changes for a later point.

@@ -21,6 +21,8 @@ struct StandbyTables {
             }
         case .swapRecord(let old, let new):
             calls.send(SwapStandbyRecord(old: old, new: new), to: .catalogue) { next($0.map(StandbyAnswer.record)) }
+        case .list(let point):
+            calls.send(ListNames(), to: .catalogue, point: point) { reply($0.map(TableAnswer.names)) }
         case .draft(let request, let point):
             Drafts(catalogue: catalogue, point: point).serve(request) { reply($0.map(TableAnswer.draft)) }
         case .change(let definition, let changes, let point):
