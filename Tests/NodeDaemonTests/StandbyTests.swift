@@ -82,6 +82,7 @@ extension ServedNode {
 
     @Test func `a promoted cluster has the keys of its last point, and takes plain and atomic writes`() async throws {
         try await ServedNode.run(configure: { _ in }) { node in
+            #expect(try await node.ask(.findData) == .names([]))
             try await node.advance(to: .standby)
             try await node.edit { $0.begin(.init(number: 1, time: 1)) }
             for key in ["a", "b", "c"] { #expect(try await node.merge("1", for: key, at: 1) == .merged(.done)) }
@@ -91,7 +92,8 @@ extension ServedNode {
             #expect(try await node.merge(nil, for: "b", at: 2) == .merged(.done))
             let listed = try await node.ask(.follow(.listKeys(RangeRequest()), point: 2))
             guard case .keys(.range(let page)) = listed else { throw ApplyFailure(.refused, "\(listed)") }
-            #expect(page.entries.map { String(buffer: $0.key) } == ["a", "c"])
+            #expect(page.entries.map { String(buffer: $0.key) } == ["a", "b", "c"])
+            #expect(try await node.ask(.findData) != .names([]))
             try await node.edit { $0.finish() }
             try await node.edit { $0.isPromoted = true }
             try await node.advance(to: .promoted)

@@ -578,6 +578,14 @@
     case standbyLeavesEntries
     /// A standby can be promoted while a point is being applied.
     case promotionSplitsPoint
+    /// A standby can be promoted before its first copy is complete.
+    case promotionPrecedesFirstCopy
+    /// A follower that loads the plain keys anew keeps those that the archive lacks.
+    case reloadKeepsAbsentKeys
+    /// A follower applies only the changes of a part, although some were missed.
+    case brokenPartIsFollowed
+    /// After a point was given up, a follower lists the plain keys while merges for that point are under way.
+    case reloadOvertakesMerge
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

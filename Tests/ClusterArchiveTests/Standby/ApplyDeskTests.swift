@@ -205,7 +205,7 @@ import Testing
         record.finish()
         record.heardAt = 4
         func word(_ last: UInt8) -> [UInt8] { [0, 0, 0, 0, 0, 0, 0, last] }
-        let fields: [[UInt8]] = [[1], word(7), [1, 97], [1, 2], word(3), [0], word(3), word(4), [0]]
+        let fields: [[UInt8]] = [[1], word(7), [1, 97], [1, 2], word(3), [0], word(3), word(4), [0, 0]]
         #expect(record.packed == ByteBuffer(bytes: fields.joined()))
     }
 }

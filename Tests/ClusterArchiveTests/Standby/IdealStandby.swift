@@ -6,6 +6,7 @@ import GroupKinds
 import GroupSnapshots
 import KeyQueries
 import RedisCommands
+import ReplicaHandoff
 import Ring
 import RowGroups
 import StateMachines
@@ -17,6 +18,10 @@ import Testing
 final class IdealStandby: ApplyPort {
     let tables: IdealTables
     let databases: [ByteBuffer] = [DatabaseStep.groups[0]]
+    let pendingMerges: PendingMerges = PendingMerges()
+    var objects: [ByteBuffer: Object] = [:]
+    /// Decides when a merge is stored, after the check of its point.
+    var delayMerge: (@escaping () -> Void) -> Void = { $0() }
     var generation: ReapGeneration = .first
     var time: CommonTime = CommonTime(1_800_000_000_000)
     /// Runs once, before the next program of the database.
@@ -44,6 +49,12 @@ final class IdealStandby: ApplyPort {
 
     var ring: HashRing { HashRing(membership, configuration: configuration) }
 
+    var description: ClusterDescription {
+        ClusterDescription(
+            name: "standby", configuration: configuration, membership: membership, reporter: ring.members[0].id,
+            generation: generation, time: time.wall)
+    }
+
     func advance(to role: ClusterRole) { membership.advance(to: role) }
 
     func perform(_ request: TableRequest, then next: @escaping (TableOutcome) -> Void) { next(tables.perform(request)) }
@@ -55,12 +66,21 @@ final class IdealStandby: ApplyPort {
     }
 
     func list(_ request: RangeRequest, then next: @escaping (QueryAnswer) -> Void) {
-        Issue.record("this cluster does not store plain keys")
+        let listed = objects.filter { request.includesDeleted || !$0.value.isDeleted(at: time.wall) }
+        let keys = listed.keys.filter { request.range.contains($0) }.sorted { $0.precedes($1) }
+        var page = ListedRange(time: time.wall)
+        page.entries = keys.prefix(request.limit).map { KeyState(key: $0, object: Object()) }
+        if keys.count > request.limit { page.next = RangeCursor(key: page.entries.last?.key, changes: nil) }
+        next(.range(page))
     }
 
     func merge(_ request: BackupRequest, then next: @escaping (BackupResponse) -> Void) {
         merges.append(request.operation)
-        next(.done)
+        guard case .merge(let entries, _) = request.operation else { return next(.failed("it is not a merge")) }
+        delayMerge {
+            for entry in entries { self.objects[entry.key, default: Object()].merge(entry.object) }
+            next(.done)
+        }
     }
 
     // MARK: - As a follower
@@ -125,6 +145,20 @@ final class IdealStandby: ApplyPort {
         var request = CopyRequest(action, in: 0, copy: 1)
         request.cursor = cursor
         return try CopyAnswer(decoding: run(request.encoded))
+    }
+
+    /// Returns all rows but the mark. It needs no pin, for which drafts may leave no slot.
+    func liveRows() throws -> [GroupRows.Row] {
+        var found: [GroupRows.Row] = []
+        _ = try database.run(seed: 0) { rows throws(GroupFailure) in
+            found = try rows.rows(in: StandbyMark.laterRows, limit: 1000)
+            return ProgramEnd(ByteBuffer())
+        }
+        return found
+    }
+
+    func endLease(of draft: UInt64) {
+        _ = try? run(CopyRequest(.release, in: 0, copy: draft).encoded)
     }
 
     /// Returns the rows that a backup gets.

@@ -30,7 +30,7 @@ package struct PointIndex: Sendable {
 
     /// Returns whether the archive has all changes of a part after an earlier point.
     package func hasChanges(of part: ArchivedPart, after point: Int) -> Bool {
-        part.unbrokenSince <= point && firstKeptPoint - 1 <= point
+        part.isUnbroken(after: point) && firstKeptPoint - 1 <= point
     }
 
     /// Returns the last time at which the cluster had the state of a point, as far as the note tells.

@@ -2,6 +2,7 @@ import Backup
 import Causality
 import DynamoProtocol
 import GroupSnapshots
+import KeyQueries
 import PlantedBugs
 import ReplicaHandoff
 import Ring
@@ -13,9 +14,6 @@ import TableItems
 /// Serves an ``ApplyRequest`` at a node. It keeps no state, so each request can go to another one.
 package struct ApplyDesk {
     package typealias Completion = (ApplyAnswer) -> Void
-
-    private static let notStandby: ApplyAnswer = .refusal(
-        "the cluster is not a standby: toystore restore --follow makes one of a new cluster")
 
     private let port: any ApplyPort
 
@@ -29,15 +27,17 @@ package struct ApplyDesk {
         case (.draft, .standby): next(.refusal("the cluster is a standby: run toystore promote first"))
         case (.draft(let draft), _): serve(draft, at: nil, then: next)
         case (.readRole, let role): next(.role(role))
-        case (.becomeStandby, .promoted):
-            next(.refusal("the cluster was promoted, and cannot follow an archive again: use a new cluster"))
+        case (.findData, _): DataSearch(port: port, completion: next).run()
+        case (.becomeStandby, .promoted): next(.failed(.promoted))
         case (.becomeStandby, _): advance(to: .standby, then: next)
         case (.readRecord, .ordinary): next(.record(nil))
-        case (_, .ordinary): next(Self.notStandby)
+        case (_, .ordinary): next(.failed(.notStandby))
         case (.readRecord, _): perform(.standby(.readRecord), then: next)
         case (.swapRecord(let old, let new), _):
             if let objection = new.objection(toReplacing: old) { return next(.refusal(objection)) }
             perform(.standby(.swapRecord(old: old?.packed, new: new.packed)), then: next)
+        case (.follow(.mergeKeys(let merge), let point), _):
+            follow(.mergeKeys(merge), at: point, then: port.pendingMerges.add(at: point, until: next))
         case (.follow(let work, let point), _): follow(work, at: point, then: next)
         case (.promote, _): promote(then: next)
         }
@@ -90,7 +90,7 @@ package struct ApplyDesk {
     private func check(_ point: Int, else fail: @escaping Completion, then next: @escaping (StandbyRecord) -> Void) {
         perform(.standby(.readRecord)) { answer in
             guard case .record(let record) = answer else { return fail(answer) }
-            guard let record, record.applying?.number == point, port.ring.role == .standby else {
+            guard let record, record.applying?.number == point, !record.isPromoted, port.ring.role == .standby else {
                 return fail(.failed(ApplyFailure(.overtaken, "the standby is not applying point \(point)")))
             }
             next(record)
@@ -102,7 +102,7 @@ package struct ApplyDesk {
         then next: @escaping Completion
     ) {
         switch work {
-        case .listTables: perform(.list, then: next)
+        case .listTables: perform(.standby(.list(point: point)), then: next)
         case .draft(let draft): serve(draft, at: point, then: next)
         case .changeTable(let table, let rows):
             do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
@@ -114,7 +114,12 @@ package struct ApplyDesk {
                 return next(.refusal("database \(number) does not exist"))
             }
             MirrorProgram(point: point, work: work).send(to: port.databases[number], through: port, then: next)
-        case .listKeys(let request): port.list(request) { next(.keys($0)) }
+        case .listKeys(var request):
+            request.includesDeleted = true
+            port.list(request) { next(.keys($0)) }
+        case .awaitMerges:
+            guard port.pendingMerges.hasAny(before: Int(point)) else { return next(.done) }
+            next(.failed(ApplyFailure(.unavailable, "it still merges keys of an earlier point")))
         case .mergeKeys(var request):
             guard case .merge(let entries, _) = request.operation else { return next(.refusal("it is not a merge")) }
             let own = entries.map { TransferEntry(key: $0.key, object: $0.object.reissued(by: actor, inRound: point)) }
@@ -150,7 +155,7 @@ package struct ApplyDesk {
         port.perform(request) { next(Self.answer(for: $0)) }
     }
 
-    private static func answer(for outcome: TableOutcome) -> ApplyAnswer {
+    static func answer(for outcome: TableOutcome) -> ApplyAnswer {
         switch outcome {
         case .success(.draft(.done)), .success(.standby(.done)): return .done
         case .success(.draft(.source(let source))): return .source(source)

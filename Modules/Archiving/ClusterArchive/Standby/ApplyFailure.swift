@@ -20,6 +20,10 @@ package struct ApplyFailure: Error, Equatable, Sendable, CustomStringConvertible
     }
 
     static let malformed: Self = Self(.unavailable, "an owner's answer does not fit its question")
+    static let notStandby: Self = Self(
+        .refused, "the cluster is not a standby: toystore restore --follow makes one of a new cluster")
+    static let promoted: Self = Self(
+        .refused, "the cluster was promoted, and cannot follow an archive again: use a new cluster")
 
     package let kind: Kind
     package let description: String

@@ -17,6 +17,7 @@ extension ApplyRequest: Packable {
             let point: Int = try buffer.unpack()
             self = try .follow(buffer.unpack(), point: point)
         case 6: self = .promote
+        case 7: self = .findData
         default: throw .invalid("request")
         }
     }
@@ -30,6 +31,7 @@ extension ApplyRequest: Packable {
         case .swapRecord(let old, let new): buffer.pack(4, old, new)
         case .follow(let work, let point): buffer.pack(5, point, work)
         case .promote: buffer.pack(6)
+        case .findData: buffer.pack(7)
         }
     }
 }
@@ -104,6 +106,7 @@ extension ApplyRequest.Work: Packable {
             guard case .range(let request) = try KeyQuery(decoding: &buffer) else { throw .invalid("listing") }
             self = .listKeys(request)
         case 6: self = try .mergeKeys(BackupRequest(decoding: &buffer))
+        case 7: self = .awaitMerges
         default: throw .invalid("work")
         }
     }
@@ -123,6 +126,7 @@ extension ApplyRequest.Work: Packable {
         case .mergeKeys(let request):
             buffer.pack(6)
             request.encode(into: &buffer)
+        case .awaitMerges: buffer.pack(7)
         }
     }
 }

@@ -52,11 +52,13 @@ package enum ApplyRequest: Equatable, Sendable {
         case changeTable(Table, [ChangedRow])
         case removeTable(String)
         case database(Int, DatabaseWork)
-        /// Answered by `keys`.
+        /// Answered by `keys`, with the deleted ones too.
         case listKeys(RangeRequest)
         /// Replaces the state of keys at one member, by a merge with the objects of the archive. An empty object
         /// removes its key. Answered by `merged`.
         case mergeKeys(BackupRequest)
+        /// Fails as `unavailable` while this member may still store keys for an earlier point.
+        case awaitMerges
     }
 
     /// The most rows or items of a request, and their size.
@@ -67,6 +69,8 @@ package enum ApplyRequest: Equatable, Sendable {
     case draft(TableDraft)
     /// Answered by `role`, with the one that this node has on its disk.
     case readRole
+    /// Answered by `names`, with the words for some data that the cluster has. There are none if it is empty.
+    case findData
     /// Answered like `readRole`, usually before the role has changed. Repeat it until it has.
     case becomeStandby
     /// Answered by `record`.

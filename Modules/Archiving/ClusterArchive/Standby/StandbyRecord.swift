@@ -26,12 +26,14 @@ package struct StandbyRecord: Equatable, Sendable {
     package private(set) var reached: Point?
     /// The only point for which the standby takes writes.
     package private(set) var applying: Point?
-    /// The time until which the source is known to have had the state of ``reached``.
+    /// The time until which the source is known to have had the state of ``reached``; 0 before the first.
     package var holdsUntil: UInt64 = 0
     /// When a follower has last reported.
     package var heardAt: UInt64 = 0
     /// Whether the promotion is decided. The record never changes afterwards.
     package var isPromoted: Bool = false
+    /// Whether the promotion may leave data that is not that of one point.
+    package var acceptsLoss: Bool = false
 
     package init(archive: UInt64, place: String) {
         self.archive = archive
@@ -41,9 +43,21 @@ package struct StandbyRecord: Equatable, Sendable {
     /// The issuer of the dots of plain keys. It is not a node, and differs between archives.
     var actor: ActorID { ActorID(node: NodeID(high: archive, low: 1), epoch: 1) }
 
-    /// Begins to apply a point. If another one is unfinished, the data is that of no point any more.
-    package mutating func begin(_ point: Point) {
-        if let applying, applying != point { reached = nil }
+    package var hasFirstCopy: Bool { holdsUntil > 0 }
+
+    /// Why the data is not that of one point, or `nil` if it is.
+    package var incompleteness: String? {
+        guard hasFirstCopy else {
+            return PlantedBug.promotionPrecedesFirstCopy.isPlanted ? nil : "the standby's first copy is not complete"
+        }
+        guard let applying, !PlantedBug.promotionSplitsPoint.isPlanted else { return nil }
+        return "the standby has only a part of point \(applying.number)"
+    }
+
+    /// Begins to apply a point. If another one is unfinished, all parts have to be loaded anew in any case.
+    package mutating func begin(_ point: Point, anew: Bool = false) {
+        guard applying != point else { return }
+        if anew || applying != nil { reached = nil }
         applying = point
     }
 
@@ -60,15 +74,13 @@ package struct StandbyRecord: Equatable, Sendable {
         var old = stored ?? StandbyRecord(archive: archive, place: place)
         guard old.archive == archive else { return "the standby follows another archive" }
         guard !old.isPromoted else { return "the standby was promoted" }
-        if let applying, isPromoted, !PlantedBug.promotionSplitsPoint.isPlanted {
-            return "the standby has only a part of point \(applying.number): apply the rest first"
-        }
+        if isPromoted, !acceptsLoss, let incompleteness { return incompleteness }
         if let applying, applying != old.applying, let last = old.applying ?? old.reached,
             applying.number <= last.number
         {
             return "the standby cannot go back to point \(applying.number)"
         }
-        if let applying { old.begin(applying) } else { old.finish() }
+        if let applying { old.begin(applying, anew: reached == nil) } else { old.finish() }
         return old.reached == reached ? nil : "a point is reached only by a swap after the one that has begun it"
     }
 }
@@ -83,10 +95,11 @@ extension StandbyRecord: Packable {
         holdsUntil = try buffer.unpack()
         heardAt = try buffer.unpack()
         isPromoted = try buffer.unpack()
+        acceptsLoss = try buffer.unpack()
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(Self.format, archive, place, reached, applying, holdsUntil, heardAt, isPromoted)
+        buffer.pack(Self.format, archive, place, reached, applying, holdsUntil, heardAt, isPromoted, acceptsLoss)
     }
 }
 

@@ -69,6 +69,15 @@ package struct RestoreSession: Sendable {
         ring = cluster.makeRing()
     }
 
+    /// Creates a session for a standby, whose members give each merge its generation themselves.
+    package init(intoStandby cluster: ClusterDescription, timeout: Duration) {
+        self.cluster = cluster
+        course = .mergeRegardlessOfReaping
+        self.timeout = timeout
+        quarantineMember = cluster.reporter
+        ring = cluster.makeRing()
+    }
+
     /// Begins to add keys to the ``comparison``, which writes nothing.
     package mutating func compare(_ entries: [TransferEntry]) -> Step {
         (work, attempt) = (.comparing(entries), .first)

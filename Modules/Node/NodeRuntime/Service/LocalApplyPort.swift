@@ -2,6 +2,7 @@ import Backup
 import Causality
 import ClusterArchive
 import Coordinator
+import GroupKinds
 import GroupSnapshots
 import KeyQueries
 import NIOCore
@@ -16,10 +17,12 @@ import TableEngine
 
 /// Connects an `ApplyDesk` on some event loop to this node.
 final class LocalApplyPort: ApplyPort {
+    let pendingMerges: PendingMerges
     private let node: LocalNodeService
     private let eventLoop: any EventLoop
 
-    init(to node: LocalNodeService, on eventLoop: any EventLoop) {
+    init(to node: LocalNodeService, on eventLoop: any EventLoop, pendingMerges: PendingMerges) {
+        self.pendingMerges = pendingMerges
         self.node = node
         self.eventLoop = eventLoop
     }

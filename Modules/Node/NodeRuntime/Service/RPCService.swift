@@ -19,6 +19,7 @@ struct RPCService: Sendable {
     /// `nil` if the node has no secret.
     let security: NodeGuard?
     let groupFrames: FrameBudget
+    private let pendingMerges: PendingMerges = PendingMerges()
 
     init(of node: LocalNodeService, behind gate: Gate, security: NodeGuard?, groupFrames: FrameBudget) {
         self.groupFrames = groupFrames
@@ -108,12 +109,13 @@ struct RPCService: Sendable {
                 ClientOperation(accessing: [DynamoCall.Access(table: draft.table, writes: true)]), in: client)
         case .becomeStandby, .promote:
             try gate.admit(ClientOperation(.commit), in: client)
-        case .readRole, .readRecord, .swapRecord, .follow:
+        case .readRole, .findData, .readRecord, .swapRecord, .follow:
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)
         }
-        ApplyDesk(at: LocalApplyPort(to: node, on: eventLoop)).serve(request, then: completion)
+        let port = LocalApplyPort(to: node, on: eventLoop, pendingMerges: pendingMerges)
+        ApplyDesk(at: port).serve(request, then: completion)
     }
 
     /// Runs an administrator's command about tokens or TLS. Its caller gets no answer if the node stops first.

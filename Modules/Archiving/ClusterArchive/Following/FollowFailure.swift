@@ -1,0 +1,64 @@
+package typealias FollowCompletion<Value> = (Result<Value, FollowFailure>) -> Void
+
+/// Why following or promoting has failed.
+package enum FollowFailure: Error, Equatable, Sendable, CustomStringConvertible {
+    case archive(ArchiveFailure)
+    case cluster(ApplyFailure)
+
+    static let overtaken: FollowFailure = .cluster(ApplyFailure(.overtaken, "the standby's record has changed"))
+    static let otherArchive: FollowFailure = .archive(
+        ArchiveFailure(.foreign, "the cluster is the standby of another archive than the one at this place"))
+
+    static func refusal(_ reason: String) -> FollowFailure { .cluster(ApplyFailure(.refused, reason)) }
+
+    package var description: String {
+        switch self {
+        case .archive(let failure): failure.description
+        case .cluster(let failure): failure.description
+        }
+    }
+
+    var archiveKind: ArchiveFailure.Kind? { if case .archive(let failure) = self { failure.kind } else { nil } }
+    var clusterKind: ApplyFailure.Kind? { if case .cluster(let failure) = self { failure.kind } else { nil } }
+
+    /// Whether files are damaged, missing or retired.
+    var isLossOfFiles: Bool { archiveKind == .damaged || archiveKind == .outsideWindow }
+    var isOutageOfArchive: Bool { archiveKind == .unavailable || archiveKind == .inaccessible }
+}
+
+extension Result where Failure == FollowFailure {
+    /// Returns the value, or passes the failure on.
+    func value<Other>(else next: FollowCompletion<Other>) -> Success? {
+        switch self {
+        case .success(let value):
+            return value
+        case .failure(let failure):
+            next(.failure(failure))
+            return nil
+        }
+    }
+}
+
+extension Result where Failure == ArchiveFailure {
+    var followed: Result<Success, FollowFailure> { mapError(FollowFailure.archive) }
+}
+
+/// Returns a completion that runs `body` after a success, and passes a failure to `next`.
+func onSuccess<Final>(
+    else next: @escaping FollowCompletion<Final>, _ body: @escaping () -> Void
+) -> FollowCompletion<Void> {
+    { result in
+        if case .failure(let failure) = result { next(.failure(failure)) } else { body() }
+    }
+}
+
+extension ArraySlice {
+    /// Runs a job for one element after the other, until one fails.
+    func inTurn(
+        then next: @escaping FollowCompletion<Void>,
+        _ job: @escaping (Element, @escaping FollowCompletion<Void>) -> Void
+    ) {
+        guard let first else { return next(.success(())) }
+        job(first, onSuccess(else: next) { self.dropFirst().inTurn(then: next, job) })
+    }
+}

@@ -1,0 +1,67 @@
+import Ring
+import Testing
+
+@testable import ClusterArchive
+
+@Suite struct PromotionTests {
+    private let site: SecondSite
+
+    init() throws { site = try SecondSite.stocked() }
+
+    private func fallBehind() throws {
+        try site.followOnce()
+        try site.addPoint(setting: "a", to: "2")
+    }
+
+    @Test func `a promotion is refused until the first copy is complete`() throws {
+        #expect(throws: FollowFailure.cluster(.notStandby)) { try site.promote(acceptsLoss: true) }
+        try site.cluster.ask(.becomeStandby)
+        #expect(throws: FollowFailure.self) { try site.promote() }
+        try site.followOnce(dying: true)
+        #expect(throws: FollowFailure.self) { try site.promote() }
+        #expect(site.cluster.ring.role == .standby)
+    }
+
+    @Test func `a promotion completes the point in progress, applies the latest, and can be repeated`() throws {
+        try fallBehind()
+        try site.followOnce(dying: true)
+        try site.addPoint(setting: "b", to: nil)
+        site.primary.archive.time += 500
+        try site.primary.archive.addNote()
+        let outcome = try site.promote()
+        #expect(outcome.record.holdsUntil == 30_500)
+        #expect(outcome.setback == nil && outcome.unconfirmed.isEmpty)
+        #expect(site.cluster.ring.role == .promoted)
+        try site.addPoint(setting: "c", to: nil)
+        #expect(try site.promote() == outcome)
+        try site.expect(point: 3)
+    }
+
+    @Test(arguments: [false, true])
+    func `between points, a promotion does without a bucket that is gone or silent`(isSilent: Bool) throws {
+        try fallBehind()
+        let archive = site.primary.archive
+        if isSilent { archive.bucket.fate = { _ in .succeeds(after: .seconds(3600)) } } else { archive.files = [:] }
+        #expect(try site.promote().setback?.archiveKind == (isSilent ? .unavailable : .inaccessible))
+        try site.expect(point: 1)
+    }
+
+    @Test func `inside a point whose archive is lost, only an accepted loss promotes`() throws {
+        try fallBehind()
+        try site.followOnce(dying: true)
+        site.primary.archive.files = [:]
+        #expect(throws: FollowFailure.self) { try site.promote() }
+        #expect(try site.promote(acceptsLoss: true).record.incompleteness == "the standby has only a part of point 2")
+        #expect(site.cluster.ring.role == .promoted)
+        #expect(try site.cluster.failure(of: .follow(.listTables, point: 2)) == .overtaken)
+    }
+
+    @Test(arguments: [false, true])
+    func `a wrong key costs no point without the operator's word`(catchesUp: Bool) throws {
+        try fallBehind()
+        #expect(throws: FollowFailure.self) { try site.promote(cipher: MarkingCipher()) }
+        if catchesUp { try site.followOnce() }
+        #expect(try site.promote(readsArchive: catchesUp, cipher: MarkingCipher()).setback == nil)
+        try site.expect(point: catchesUp ? 2 : 1)
+    }
+}
