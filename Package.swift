@@ -518,7 +518,7 @@ let package = Package(
             dependencies: [
                 "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
-                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity",
+                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "ClusterArchive",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

@@ -62,7 +62,7 @@ struct Toystore: ParsableCommand {
                     Plan.self, Commit.self, Leave.self, Remove.self, Replace.self, Weight.self, Zone.self, Wait.self,
                 ]),
             CommandGroup(name: "Maintenance", subcommands: [Repair.self, Verify.self, Reap.self, Quarantine.self]),
-            CommandGroup(name: "Backup", subcommands: [Backup.self, Restore.self]),
+            CommandGroup(name: "Backup", subcommands: [Backup.self, Restore.self, Promote.self]),
             CommandGroup(name: "Security", subcommands: [Secret.self, Authority.self, Tokens.self, Security.self]),
         ])
 
