@@ -17,6 +17,7 @@ extension ApplyRequest: Packable {
             let point: Int = try buffer.unpack()
             self = try .follow(buffer.unpack(), point: point)
         case 6: self = .promote
+        case 7: self = .findData
         case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
         default: throw .invalid("request")
         }
@@ -31,6 +32,7 @@ extension ApplyRequest: Packable {
         case .swapRecord(let old, let new): buffer.pack(4, old, new)
         case .follow(let work, let point): buffer.pack(5, point, work)
         case .promote: buffer.pack(6)
+        case .findData: buffer.pack(7)
         case .claim(let archive, let claim): buffer.pack(8, archive, claim)
         }
     }
@@ -106,6 +108,7 @@ extension ApplyRequest.Work: Packable {
             guard case .range(let request) = try KeyQuery(decoding: &buffer) else { throw .invalid("listing") }
             self = .listKeys(request)
         case 6: self = try .mergeKeys(BackupRequest(decoding: &buffer))
+        case 7: self = .awaitMerges
         default: throw .invalid("work")
         }
     }
@@ -125,6 +128,7 @@ extension ApplyRequest.Work: Packable {
         case .mergeKeys(let request):
             buffer.pack(6)
             request.encode(into: &buffer)
+        case .awaitMerges: buffer.pack(7)
         }
     }
 }

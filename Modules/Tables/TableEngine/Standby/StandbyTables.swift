@@ -18,6 +18,8 @@ struct StandbyTables {
         case .swapRecord(let old, let new): swap(RowKeys.key(.standby), from: old, to: new, then: next)
         case .claim(let archive, nil): read(RowKeys.key(.standby, archive), then: next)
         case .claim(let archive, let claim?): swap(RowKeys.key(.standby, archive), from: nil, to: claim, then: next)
+        case .list(let point):
+            calls.send(ListNames(), to: .catalogue, point: point) { reply($0.map(TableAnswer.names)) }
         case .draft(let request, let point):
             Drafts(catalogue: catalogue, point: point).serve(request) { reply($0.map(TableAnswer.draft)) }
         case .change(let definition, let changes, let point):
