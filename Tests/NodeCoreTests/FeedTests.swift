@@ -124,6 +124,23 @@ extension [KeyState] {
         #expect(Set(pages.flatMap(\.changes).lines) == Set(keys.map { $0 + "=1" }))
     }
 
+    @Test func `a search reports a key that is written again before the search reaches it`() throws {
+        var request = ChangesRequest(prefix: prefix, limit: 3)
+        request.cursor = try cluster.changes(request).cursor
+        let keys = (0..<20).map { "a/\($0)" }
+        for key in keys { try put(key) }
+        cluster.run(.seconds(120))
+        var pages = [try cluster.changes(request)]
+        for key in keys { try put(key) }
+        while let last = pages.last, last.cursor.sources.contains(where: { $0.position.search != nil }),
+            pages.count < 60
+        {
+            request.cursor = last.cursor
+            pages.append(try cluster.changes(request))
+        }
+        #expect(Set(pages.flatMap(\.changes).map { String(buffer: $0.key) }) == Set(keys))
+    }
+
     @Test func `a replica that reports a delivered state later causes no repeat`() throws {
         let start = try cluster.changes(ChangesRequest()).cursor
         cluster.crash(2)

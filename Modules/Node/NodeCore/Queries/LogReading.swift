@@ -62,8 +62,6 @@ struct LogReading {
     private mutating func search(in space: TokenSpace) throws(StorageFailure) -> LogPage {
         let (reader, start): (ObjectReader, UInt64) = (reader, page.position.sequence)
         let end: UInt64 = page.position.search?.end ?? reader.changes.end
-        // A change may since have been replaced by a record with only another promise, which the journal leaves out.
-        var newest: UInt64 { reader.hasRegisters ? .max : end }
         let summaries: [PartitionSummary] = reader.summaries(in: space)
         var next: UInt64? = page.position.search?.token ?? 0
         var search: KeySearch = KeySearch(
@@ -75,7 +73,8 @@ struct LogReading {
             next = last == .max ? nil : last + 1
             guard summaries[Int(partition.index)].newestSequence > start else { continue }
             let found = search.page(tokens: first...last, limit: 128)
-            let (entries, rest) = found.entries.filter { $0.sequence > start && $0.sequence <= newest }.firstBatch
+            // A record beyond the end counts too, because it may have replaced a change before the end.
+            let (entries, rest) = found.entries.filter { $0.sequence > start }.firstBatch
             let (copies, unreadable, bytes) = try search.copies(of: entries)
             next = rest ?? found.next ?? next
             left = (left.entries - found.entries.count, left.records - entries.count, left.bytes - bytes)
