@@ -28,6 +28,14 @@ package struct Snapshot: Equatable, Sendable {
             pins: pins + earlier.pins.filter { pin(of: $0.group) == nil },
             shardCount: shardCount ?? earlier.shardCount, unreadable: unreadable)
     }
+
+    /// Does the same for groups that were pinned, but whose changes could not be read.
+    package func reverting(_ isLeftOut: (_ group: ByteBuffer) -> Bool, to earlier: Snapshot?) -> Snapshot {
+        let old = (earlier?.pins ?? []).filter { isLeftOut($0.group) }
+        return Snapshot(
+            pins: pins.filter { !isLeftOut($0.group) } + old,
+            shardCount: isLeftOut(TableGroup.catalogue.name) ? earlier?.shardCount : shardCount, unreadable: unreadable)
+    }
 }
 
 extension Snapshot: Packable {

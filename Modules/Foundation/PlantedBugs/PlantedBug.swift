@@ -568,6 +568,42 @@
     case archivedRemovalIsIgnored
     /// The reader of an archive uses a base that is still being made.
     case incompleteBaseCounts
+    /// An archiver writes the logbook without comparing its version.
+    case deposedArchiverPublishes
+    /// An archiver whose logbook has gone back uses the numbers of published points again.
+    case archiverIgnoresLaterPoints
+    /// An archiver deletes unpublished files before it has deposed the one that uploads them.
+    case leftoversGoBeforeSwap
+    /// The status shows a point or a backup whose files are not in the bucket yet.
+    case statusPrecedesFiles
+    /// An archiver stops after a failure.
+    case failedPointIsTheLast
+    /// An archiver does not report what keeps failing.
+    case archiverFailsSilently
+    /// A point leaves out the plain keys that were deleted.
+    case deletedKeyStaysArchived
+    /// A point has only the next page of the feed.
+    case pointLagsBehindFeed
+    /// The archive keeps its base of the plain keys after a resync of the feed.
+    case resyncKeepsBase
+    /// The archive keeps the base of a table or a database whose changes it has missed.
+    case lostPinKeepsBase
+    /// The next changes begin at the pins of a point that could not read them.
+    case changesUseOtherPins
+    /// A named backup gets the point from before its order.
+    case backupNamesEarlierPoint
+    /// Retention removes the base of the window's oldest point.
+    case retentionForgetsBase
+    /// The window begins with the first point that is younger than the retention.
+    case pointBeforeWindowIsRetired
+    /// The window can begin with a partial point.
+    case partialPointRetiresWhole
+    /// Retention removes the files of named backups.
+    case retentionIgnoresBackups
+    /// A jump of the clocks retires points at once.
+    case retentionFollowsClockJump
+    /// Files are deleted before the note that retires them is in the bucket.
+    case filesGoBeforeTheirNote
     /// A group of a standby takes a write for an earlier point than its mark.
     case lateFollowerPasses
     /// A standby merges a follower's keys under the current generation, however long ago it has checked their point.

@@ -25,6 +25,11 @@ package enum ArchiveNames {
         fields(of: name).first.flatMap { $0.utf8.count == numberWidth ? Int($0) : nil }
     }
 
+    static func isDataFile(_ name: String) -> Bool {
+        guard let point = number(in: name), let id = UInt64(name.suffix(16), radix: 16) else { return false }
+        return dataFile(id, of: point) == name
+    }
+
     static func archive(ofLabel name: String) -> UInt64? {
         UInt64(name.suffix(16), radix: 16).flatMap { label($0) == name ? $0 : nil }
     }

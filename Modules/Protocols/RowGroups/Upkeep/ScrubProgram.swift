@@ -11,7 +11,7 @@ package enum ScrubProgram {
     /// What a row counts besides its bytes.
     private static let rowBytes: Int = 64
 
-    static func request(from key: ByteBuffer) -> GroupRequest {
+    package static func request(from key: ByteBuffer) -> GroupRequest {
         var program: ByteBuffer = ByteBuffer(integer: tag)
         program.writeImmutableBuffer(key)
         return GroupRequest(program: program, isRead: true)

@@ -1,0 +1,56 @@
+extension ArchiveFailure {
+    private static let adoption: String = "toystore repair --adopt-archive PLACE"
+
+    static let damagedLogbook: ArchiveFailure = ArchiveFailure(
+        .damaged, "the archive's logbook has lost data that no owner has: rebuild it with \(adoption)")
+
+    static let laterLogbook: ArchiveFailure = ArchiveFailure(
+        .invalid, "this node cannot read the archive's logbook: upgrade it")
+
+    static let deposed: ArchiveFailure = ArchiveFailure(.unavailable, "another node has taken over the archive")
+
+    static let unvouchedTime: ArchiveFailure = ArchiveFailure(
+        .unavailable, "the node cannot vouch for the time of a point: make the clocks of the members agree")
+
+    static let futurePoints: ArchiveFailure = ArchiveFailure(
+        .invalid,
+        "the clocks have gone back, so new points get later times than their own: correct the clocks. If they are "
+            + "right now, set an empty place, and run \(adoption)")
+
+    static let laterFiles: ArchiveFailure = ArchiveFailure(
+        .foreign,
+        "the place has later files than the cluster knows of. If another copy of the cluster writes there, give this "
+            + "one an empty place. If the cluster has lost writes, keep the place. Then run \(adoption)")
+
+    static let remnants: ArchiveFailure = ArchiveFailure(
+        .foreign, "the place has files of an archive without its label: put the label back, or use an empty place")
+
+    static func unusableLogbook(_ reason: String) -> ArchiveFailure {
+        ArchiveFailure(.unavailable, "the archive's logbook is not available: \(reason)")
+    }
+
+    static func otherArchive(of cluster: String) -> ArchiveFailure {
+        ArchiveFailure(
+            .foreign,
+            "the place has the archive of another cluster, \(cluster.debugDescription): set --archive to an empty place"
+        )
+    }
+
+    static let unknownArchive: ArchiveFailure = ArchiveFailure(
+        .foreign,
+        "the place has an archive that the cluster does not know of: correct --archive. To go on with that archive, "
+            + "make sure that no other cluster writes to it, and run \(adoption)")
+
+    static func lackingPlace(former: String) -> ArchiveFailure {
+        ArchiveFailure(
+            .damaged,
+            "the place lacks what the cluster has archived in \(former): make all nodes see those files. To go on "
+                + "without them, give all nodes this --archive, and run \(adoption)")
+    }
+
+    /// The same failure, with the way to another key.
+    var offeringNewKey: ArchiveFailure {
+        guard kind == .wrongKey else { return self }
+        return ArchiveFailure(kind, "\(self). To change the key, set an empty place, and run \(Self.adoption)")
+    }
+}

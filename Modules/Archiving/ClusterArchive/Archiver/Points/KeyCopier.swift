@@ -1,0 +1,78 @@
+import Coordinator
+import GroupSnapshots
+import KeyQueries
+import PlantedBugs
+import StateMachines
+
+/// Adds the plain keys to a point. The feed's cursor is older than all slices, and the feed is read after them, so the
+/// last change of a key is never older than its slice.
+struct KeyCopier {
+    let point: OpenPoint
+
+    private var context: ArchiverContext { point.context }
+
+    /// Gives a later cursor if no key has changed since this one.
+    static func skipQuietTime(
+        after text: String?, through node: any ArchiverPort, then next: @escaping (String?) -> Void
+    ) {
+        guard let cursor = text.flatMap(ChangeCursor.init(text:)) else { return next(nil) }
+        node.perform(.changes(ChangesRequest(cursor: cursor, limit: 1))) { answer in
+            guard case .changes(let page) = answer, page.changes.isEmpty, !page.hasMore else { return next(nil) }
+            next(page.cursor.text)
+        }
+    }
+
+    /// Copies from the text of the parent's cursor on, and gives that for the next point.
+    func copy(after text: String?, then next: @escaping ArchiveCompletion<String?>) {
+        let cursor = text.flatMap(ChangeCursor.init(text:))
+        let isFollowed = point.follow(.keys, hasOrigin: cursor != nil)
+        if let reason = point.setbacks.reason(against: .changes(.keys)) {
+            point.markUnreadable([.keys], because: reason)
+            return next(.success(text))
+        }
+        if isFollowed, let cursor { copy(from: cursor, then: next) } else { beginFeed(then: next) }
+    }
+
+    private func beginFeed(then next: @escaping ArchiveCompletion<String?>) {
+        guard !point.isPausing(.keys) else { return next(.success(nil)) }
+        let begun: SourceCompletion<ListedChanges> = { result in
+            switch result {
+            case .success(let page):
+                copy(from: page.cursor, then: next)
+            case .failure(let failure):
+                point.markUnreadable([.keys], because: failure.reason)
+                next(.success(nil))
+            }
+        }
+        point.read({ FeedReader.page(after: nil, in: context, then: $0) }, then: begun)
+    }
+
+    private func copy(from cursor: ChangeCursor, then next: @escaping ArchiveCompletion<String?>) {
+        let feed = FeedReader(after: cursor, in: context)
+        let start = point.writer.storedBytes
+        let followed: ArchiveCompletion<SourceFailure?> = unlessFailed(next) { failure in
+            guard let failure else { return next(.success(feed.cursor.text)) }
+            guard failure.kind == .missedChanges else {
+                point.markUnreadable([.keys], because: failure.reason)
+                return next(.success(cursor.text))
+            }
+            if !PlantedBug.resyncKeepsBase.isPlanted { point.markBroken([.keys], by: failure) }
+            beginFeed(then: next)
+        }
+        let listed: ArchiveCompletion<Void> = unlessFailed(next) { _ in
+            point.copyChanges(as: .changes(.keys), from: feed.read, start: start, then: followed)
+        }
+        point.copySlices(of: .keys, from: list, then: listed)
+    }
+
+    /// A page fails without a quorum of each partition, so its missing members hide no strict write.
+    private func list(after key: ByteBuffer?, then next: @escaping SourceCompletion<OpenPoint.Slice>) {
+        let request = RangeRequest(
+            includesValues: true, limit: context.limits.pageKeys, after: key.map { RangeCursor(key: $0, changes: nil) },
+            options: RequestOptions(read: .quorum, sloppy: false))
+        context.node.perform(.range(request)) { answer in
+            guard case .range(let page) = answer else { return next(.failure(SourceFailure(answer))) }
+            next(.success(OpenPoint.Slice(rows: page.entries.map { $0.row(at: page.time) }, next: page.next?.key)))
+        }
+    }
+}

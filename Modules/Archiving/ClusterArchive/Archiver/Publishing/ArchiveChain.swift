@@ -1,0 +1,130 @@
+import GroupSnapshots
+import PlantedBugs
+import StateMachines
+import TableItems
+
+/// The end of an archive's history: its newest manifest and note, and what the next point starts from.
+struct ArchiveChain {
+    /// The size of the rows into which a manifest is cut.
+    private static let pieceBytes: Int = 1 << 20
+
+    let codec: ArchiveCodec
+    var checkpoint: ArchiveCheckpoint
+    private(set) var manifest: PointManifest?
+    private(set) var note: ArchiveNote?
+    /// The named backups for the next note.
+    private(set) var backups: [NamedBackup] = []
+
+    init(_ label: ArchiveLabel, cipher: (any Cipher)?) throws(ArchiveFailure) {
+        codec = try label.codec(with: cipher)
+        checkpoint = ArchiveCheckpoint(label: try label.file())
+    }
+
+    /// Decodes the logbook's chain, if it has one.
+    init?(_ rows: LogbookRows, cipher: (any Cipher)?) throws(ArchiveFailure) {
+        guard let stored = try rows.records(.checkpoint, as: ArchiveCheckpoint.self).first else { return nil }
+        codec = try Self.codec(of: stored.label, cipher: cipher)
+        checkpoint = stored
+        if let file = stored.note { note = try ArchiveNote(file, codec: codec) }
+        backups = note?.backups ?? []
+        var bytes = ByteBuffer()
+        for piece in rows.values(of: .manifest) { bytes.writeImmutableBuffer(piece) }
+        guard bytes.readableBytes > 0 else { return }
+        guard let file = try? ArchiveFile(packed: bytes) else { throw .laterLogbook }
+        manifest = try PointManifest(file, codec: codec)
+    }
+
+    var newest: PointName? { manifest?.point }
+
+    /// The files that the logbook has, in the order in which readers need them.
+    var files: [ArchiveFile] { [checkpoint.label, manifest?.file, checkpoint.note].compactMap { $0 } }
+
+    var verdicts: [BackupVerdict] {
+        let failed = checkpoint.failedBackups.map { BackupVerdict(id: $0, point: nil) }
+        return backups.map { BackupVerdict(id: $0.id, point: $0.point) } + failed
+    }
+
+    /// Returns whether the next archiver could not go on from an earlier chain as well.
+    func outdates(_ earlier: ArchiveChain) -> Bool {
+        newest != earlier.newest || checkpoint.origin.pins?.pins != earlier.checkpoint.origin.pins?.pins
+            || checkpoint.failedBackups != earlier.checkpoint.failedBackups
+    }
+
+    func store(in write: inout LogbookWrite) {
+        write.set(LogbookTag.checkpoint.key, to: checkpoint.packed)
+        var rest = manifest?.file.packed ?? ByteBuffer()
+        var count: UInt64 = 0
+        while rest.readableBytes > 0 {
+            let length = min(rest.readableBytes, Self.pieceBytes)
+            write.set(LogbookTag.manifest.key(of: count), to: rest.readSlice(length: length))
+            count += 1
+        }
+        write.cleared.append(LogbookTag.manifest.range.from(LogbookTag.manifest.key(of: count)))
+    }
+
+    mutating func append(_ next: PointManifest) {
+        let spans = Dictionary(checkpoint.tables.map { ($0.table, $0.span) }) { first, _ in first }
+        checkpoint.tables = TableSpan.all(in: next) { id, part in
+            RestorableSpan.after(spans[id], isRestorable: part.isRestorable, at: next)
+        }
+        checkpoint.whole = RestorableSpan.after(checkpoint.whole, isRestorable: next.point.isWhole, at: next)
+        checkpoint.heldUntil = next.point.time
+        let dropsBase = (manifest?.parts ?? []).contains {
+            !$0.isBlank && next[$0.id]?.unbrokenSince != $0.unbrokenSince
+        }
+        let beginsRound = next.contents.roundTime == next.point.time
+        checkpoint.hasDroppedBase = !beginsRound && (dropsBase || checkpoint.hasDroppedBase)
+        manifest = next
+    }
+
+    /// Goes on from the newest manifest of an archive that the logbook does not know.
+    mutating func adopt(_ last: PointManifest, of index: PointIndex) throws(ArchiveFailure) {
+        manifest = last
+        note = index.note
+        backups = note?.backups ?? []
+        checkpoint.heldUntil = index.heldUntil(last.point)
+        checkpoint.clock = RetentionClock(time: checkpoint.heldUntil)
+        checkpoint.whole = RestorableSpan(index.window, isOpen: last.point.isWhole)
+        checkpoint.tables = TableSpan.all(in: last) { RestorableSpan(index.window(of: $1), isOpen: $1.isRestorable) }
+        try updateNote(from: nil, isDue: true)
+    }
+
+    /// Answers the orders that were made before the newest point began or was confirmed, and drops all other backups.
+    mutating func settle(_ orders: [BackupOrder]) {
+        guard let manifest else { return }
+        let ordered = Set(orders.map(\.id))
+        backups.removeAll { !ordered.contains($0.id) }
+        checkpoint.failedBackups.removeAll { !ordered.contains($0) }
+        let answered = Set(verdicts.map(\.id))
+        for order in orders where !answered.contains(order.id) {
+            if let backup = order.backup(at: manifest) {
+                backups.append(backup)
+            } else if manifest[.table(order.tableID)] == nil, !manifest.contents.isCatalogueUnreadable {
+                checkpoint.failedBackups.append(order.id)
+            }
+        }
+    }
+
+    /// Makes a new note if it would keep other points, or if one is due and would say anything new.
+    mutating func updateNote(from start: WindowStart?, isDue: Bool) throws(ArchiveFailure) {
+        guard let newest else { return }
+        var next = note ?? ArchiveNote(serial: 0, newest: newest, heldUntil: 0)
+        next.backups = backups
+        if let start, start.point.number > next.oldestPoint {
+            next.oldestPoint = start.point.number
+            next.firstKeptPoint = PlantedBug.retentionForgetsBase.isPlanted ? next.oldestPoint : start.firstNeededPoint
+            checkpoint.oldestTime = start.point.time
+        }
+        guard isDue || next != note else { return }
+        next.newest = newest
+        next.heldUntil = checkpoint.heldUntil
+        guard next != note || checkpoint.note == nil else { return }
+        next.serial += 1
+        checkpoint.note = try next.file(codec: codec)
+        note = next
+    }
+
+    private static func codec(of label: ArchiveFile, cipher: (any Cipher)?) throws(ArchiveFailure) -> ArchiveCodec {
+        do { return try ArchiveLabel(label).codec(with: cipher) } catch { throw error.offeringNewKey }
+    }
+}

@@ -1,0 +1,109 @@
+import Causality
+import GroupSnapshots
+import PlantedBugs
+import StateMachines
+import TableItems
+
+/// Takes a chain into the logbook, then into the bucket, and then into the status.
+final class ChainPublisher {
+    /// The intervals without a point or a confirmation after which points count as stopped.
+    private static let overdueIntervals: Int = 3
+
+    /// The version of the logbook that the next write expects. It is random, so none returns after a loss.
+    var version: ByteBuffer?
+    private let context: ArchiverContext
+    /// The problem that was last stored, and the version at that time.
+    private var reported: (problem: ArchiveFailure?, version: ByteBuffer?)?
+
+    init(_ context: ArchiverContext) { self.context = context }
+
+    func publish(_ chain: ArchiveChain, after earlier: ArchiveChain?, then next: @escaping ArchiveCompletion<Void>) {
+        let known = (earlier?.files ?? []).map(\.name)
+        let files = chain.files.filter { !known.contains($0.name) }
+        let stored: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
+            // If this fails, the next sweep deletes the note.
+            if let old = earlier?.checkpoint.note, old != chain.checkpoint.note {
+                context.bucket.delete(old.name) { _ in }
+            }
+            announce(chain, then: next)
+        }
+        let committed: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
+            if PlantedBug.statusPrecedesFiles.isPlanted { announce(chain) { _ in } }
+            context.runEach(of: files[...], then: stored) { self.context.bucket.put($0.bytes, as: $0.name, then: $1) }
+        }
+        commit(chain, then: committed)
+    }
+
+    func commit(
+        _ chain: ArchiveChain, with other: LogbookWrite = LogbookWrite(), then next: @escaping ArchiveCompletion<Void>
+    ) {
+        let following = context.scheduler.draw().packed
+        var write = other
+        write.set(LogbookTag.version.key, to: following)
+        chain.store(in: &write)
+        swap(write) { result in next(result.map { self.version = following }) }
+    }
+
+    /// Puts the files of a committed chain that are missing or damaged. To test the bucket, it puts all of them.
+    func putBack(_ chain: ArchiveChain, testsBucket: Bool, then next: @escaping ArchiveCompletion<Void>) {
+        let bucket = context.bucket
+        context.runEach(of: chain.files[...], then: next) { file, done in
+            let found: ArchiveCompletion<ByteBuffer?> = unlessFailed(done) { bytes in
+                if bytes == file.bytes { done(.success(())) } else { bucket.put(file.bytes, as: file.name, then: done) }
+            }
+            if testsBucket { found(.success(nil)) } else { bucket.get(file.name, range: nil, then: found) }
+        }
+    }
+
+    /// Shows a chain whose files are in the bucket to all nodes.
+    func announce(_ chain: ArchiveChain, then next: @escaping ArchiveCompletion<Void>) {
+        var write = LogbookWrite()
+        write.set(LogbookTag.status.key, to: status(of: chain).packed)
+        write.set(LogbookTag.windows.key, to: chain.checkpoint.tables.packed)
+        write.set(LogbookTag.verdicts.key, to: chain.verdicts.packed)
+        swap(write, then: next)
+    }
+
+    /// Tries to show a problem, or its end, to all nodes. That deposes nobody.
+    func report(_ problem: ArchiveFailure?, then next: @escaping () -> Void) {
+        if let reported, reported.problem == problem, reported.version == version { return next() }
+        let text = problem.map { "\(context.settings.nodeName), archiving to \(context.settings.place): \($0)" }
+        var write = LogbookWrite()
+        write.set(LogbookTag.problem.key, to: text?.packed)
+        swap(write) { [self] result in
+            if case .success = result { reported = (problem, version) } else { reported = nil }
+            next()
+        }
+    }
+
+    private func swap(_ given: LogbookWrite, then next: @escaping ArchiveCompletion<Void>) {
+        var write = given
+        if !PlantedBug.deposedArchiverPublishes.isPlanted { write.expect(LogbookTag.version.key, toBe: version) }
+        let answered: ArchiveCompletion<LogbookWrite.Answer> = unlessFailed(next) { answer in
+            next(answer == .applied ? .success(()) : .failure(.deposed))
+        }
+        context.logbook.write(write, then: answered)
+    }
+
+    private func status(of chain: ArchiveChain) -> ArchiveStatus {
+        var status = ArchiveStatus()
+        status.place = context.settings.place
+        status.archiver = context.settings.nodeName
+        status.newest = chain.newest
+        status.heldUntil = chain.newest?.time ?? 0
+        if let note = chain.note, note.newest == chain.newest { status.heldUntil = note.heldUntil }
+        let patience = context.settings.interval * Self.overdueIntervals + context.limits.noteInterval * 2
+        status.overdueAt = min(chain.checkpoint.heldUntil, context.scheduler.time.wall) + patience.wholeMilliseconds
+        status.oldestTime = chain.checkpoint.oldestTime
+        status.whole = chain.checkpoint.whole
+        status.storedBytes = chain.checkpoint.storedBytes
+        let parts = chain.manifest?.parts ?? []
+        let partial = parts.filter { !$0.isRestorable }
+        status.partialParts = partial.prefix(ArchiveStatus.titleLimit).map(\.title)
+        status.partialCount = partial.count
+        let bases = parts.compactMap(\.nextBase)
+        status.unfinishedBases = bases.count
+        status.copiedBytes = bases.reduce(0) { $0 + $1.rowBytes }
+        return status
+    }
+}

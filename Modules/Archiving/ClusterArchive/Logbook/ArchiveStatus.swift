@@ -1,0 +1,75 @@
+import StateMachines
+import TableItems
+
+/// What any node can tell about the archive.
+package struct LogbookReport: Equatable, Sendable {
+    /// `nil` until an archiver has claimed a place.
+    package let status: ArchiveStatus?
+    /// What keeps an archiver from making whole points or from retiring old ones, with the name of its node.
+    package let problem: String?
+    /// Whether an operator's order still waits for the archiver.
+    package let hasOrder: Bool
+
+    init(_ rows: LogbookRows) throws(ArchiveFailure) {
+        status = try rows.records(.status, as: ArchiveStatus.self).first
+        problem = try rows.records(.problem, as: String.self).first
+        hasOrder = rows[.baseOrder] != nil || rows[.adoptionOrder] != nil
+    }
+}
+
+/// What the archiver has last put into the bucket. Times are milliseconds since 1970.
+package struct ArchiveStatus: ArchiveRecord {
+    static let titleLimit: Int = 8
+
+    package internal(set) var place: String = ""
+    /// The name of the archiver's node.
+    package internal(set) var archiver: String = ""
+    package internal(set) var newest: PointName?
+    /// The time until which a reader of the archive knows the newest point to hold.
+    package internal(set) var heldUntil: UInt64 = 0
+    /// The time after which points count as stopped, unless there is a later status.
+    package internal(set) var overdueAt: UInt64 = 0
+    /// The time before which points are retired.
+    var oldestTime: UInt64 = 0
+    var whole: RestorableSpan?
+    /// The titles of the first few parts that cannot be restored at the newest point, and the number of all.
+    package internal(set) var partialParts: [String] = []
+    package internal(set) var partialCount: Int = 0
+    /// The number of bases in progress, and the size of their rows so far.
+    package internal(set) var unfinishedBases: Int = 0
+    package internal(set) var copiedBytes: Int = 0
+    /// About the size of the manifests and the data files.
+    package internal(set) var storedBytes: Int = 0
+
+    /// The times at which everything can be restored.
+    package var window: ClosedRange<UInt64>? { window(of: whole) }
+
+    init() {}
+
+    package init(fields: inout ByteBuffer) throws(DecodingFailure) {
+        place = try fields.unpack()
+        archiver = try fields.unpack()
+        newest = try fields.unpack()
+        heldUntil = try fields.unpack()
+        overdueAt = try fields.unpack()
+        oldestTime = try fields.unpack()
+        whole = try fields.unpack()
+        partialParts = try fields.unpack()
+        partialCount = try fields.unpack()
+        unfinishedBases = try fields.unpack()
+        copiedBytes = try fields.unpack()
+        storedBytes = try fields.unpack()
+    }
+
+    package func encode(fields: inout ByteBuffer) {
+        fields.pack(place, archiver, newest, heldUntil, overdueAt, oldestTime, whole)
+        fields.pack(partialParts, partialCount, unfinishedBases, copiedBytes, storedBytes)
+    }
+
+    func window(of span: RestorableSpan?) -> ClosedRange<UInt64>? {
+        guard let span else { return nil }
+        let start = max(span.first, oldestTime)
+        let end = span.last ?? heldUntil
+        return start <= end ? start...end : nil
+    }
+}

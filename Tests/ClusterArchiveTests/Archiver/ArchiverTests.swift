@@ -1,0 +1,224 @@
+import Causality
+import GroupSnapshots
+import RowGroups
+import StateMachines
+import TableEngine
+import TableItems
+import Testing
+
+@testable import ClusterArchive
+
+@Suite struct ArchiverTests {
+    private let cluster: ArchivedCluster
+
+    init() throws { cluster = try ArchivedCluster() }
+
+    @Test(arguments: 1...6) func `each point is right under faults, with one archiver or two`(seed: Int) throws {
+        let cluster = try ArchivedCluster(seed: UInt64(seed))
+        var random = SeededGenerator(seed: UInt64(seed))
+        cluster.settings.retention = .seconds(10)
+        cluster.settings.cipher = MarkingCipher()
+        cluster.bucket.pageSize = 7
+        try cluster.write("1", to: 0..<24)
+        for _ in 0...seed % 2 { cluster.start() }
+        cluster.bucket.fate = { _ in
+            guard random.chance(1, in: 12) else { return .succeeds(after: .milliseconds(random.below(8))) }
+            let effect: Duration? = random.chance(1, in: 2) ? .milliseconds(random.below(2000)) : nil
+            return .fails(after: .milliseconds(20), effectAfter: effect)
+        }
+        cluster.groups.intercept = { [groups = cluster.groups] request, group in
+            guard random.chance(1, in: 40) else { return nil }
+            if random.chance(1, in: 2) { _ = groups.run(request, on: group) }
+            return .unknown(GroupFailure(.unavailable, "a lost reply"))
+        }
+        let pinned = [ArchivedCluster.database, TableGroup.shard(1).name]
+        for step in 1...240 {
+            let parts = cluster.state.keys.sorted()
+            let part = parts[Int(random.below(UInt64(parts.count)))]
+            switch random.below(50) {
+            case 0: cluster.keys.reap()
+            case 1: try cluster.dropPins(of: pinned[step % 2])
+            case 2: if part.hasPrefix("table") { try cluster.drop(part) } else { try cluster.create("table\(step)") }
+            case let draw: try cluster.set("\(random.below(24))", to: draw < 18 ? nil : "\(step)", in: part)
+            }
+            cluster.scheduler.run(for: .milliseconds(random.below(300)))
+            if step % 60 == 0 { try cluster.judgePoints() }
+        }
+        cluster.heal()
+        cluster.stop()
+        cluster.start()
+        cluster.run(5)
+        try cluster.judge()
+    }
+
+    @Test func `an idle cluster uploads only notes, which extend the window`() throws {
+        cluster.start()
+        var puts: [String] = []
+        var writes = 0
+        cluster.bucket.fate = { call in
+            if case .put(let name) = call { puts.append(name) }
+            return .succeeds(after: .zero)
+        }
+        cluster.groups.intercept = { request, group in
+            #expect(request.isRead || group == Logbook.group)
+            if !request.isRead { writes += 1 }
+            return nil
+        }
+        cluster.run(30)
+        cluster.stop()
+        #expect(puts.filter { !$0.hasPrefix("notes") } == [])
+        #expect((4...7).contains(puts.count) && writes <= 30)
+        #expect(cluster.names(in: "notes").count == 1)
+        let window = try #require(try cluster.open().index.window)
+        #expect(window.upperBound - window.lowerBound > 25_000)
+        #expect(try cluster.report().status?.window == window)
+    }
+
+    @Test func `two active archivers depose each other ever more rarely`() throws {
+        cluster.start()
+        cluster.settings.nodeName = "n2"
+        cluster.start()
+        var holders: [String?] = []
+        for _ in 0..<40 {
+            try cluster.work(for: 1)
+            holders.append(try cluster.report().status?.archiver)
+        }
+        let changes = zip(holders, holders.dropFirst()).count { $0 != $1 }
+        #expect((2...10).contains(changes))
+        #expect(cluster.breaks == 0)
+        try cluster.judgePoints()
+    }
+
+    @Test func `an archiver that is deposed during an upload publishes nothing`() throws {
+        cluster.start()
+        cluster.bucket.fate = { if case .put = $0 { .succeeds(after: .seconds(6)) } else { .succeeds(after: .zero) } }
+        try cluster.set("late", to: "1", in: "db")
+        cluster.scheduler.run(for: .milliseconds(1500))
+        cluster.stop()
+        cluster.heal()
+        try cluster.write("2")
+        cluster.start()
+        cluster.run(5)
+        try cluster.judge()
+    }
+
+    @Test func `a point ends although keys are written faster than the feed gives them`() throws {
+        cluster.start()
+        try cluster.write("1", to: 0..<20)
+        let count = cluster.names(in: "points").count
+        cluster.keys.willAnswer = { [cluster] in
+            guard cluster.names(in: "points").count == count else { return }
+            for _ in 0..<5 { cluster.keys.set("0", to: "1") }
+        }
+        cluster.run(2)
+        try cluster.judge()
+    }
+
+    @Test func `a resync and lost pins begin new bases, which lack the deleted rows`() throws {
+        cluster.start()
+        cluster.stop()
+        try cluster.write(nil, to: 0..<2)
+        cluster.keys.reap()
+        for group in [ArchivedCluster.database, TableGroup.shard(0).name, TableGroup.shard(1).name] {
+            try cluster.dropPins(of: group)
+        }
+        cluster.start()
+        #expect(cluster.breaks == 3)
+        try cluster.judge()
+    }
+
+    @Test(arguments: [false, true])
+    func `parts that cannot be read give one partial point, and go on without a new base`(arePinned: Bool) throws {
+        cluster.start()
+        cluster.stop()
+        let count = cluster.names(in: "points").count
+        // The steps from 3 on read rows.
+        cluster.fail(as: .unavailable) { program, group in group != Logbook.group && (!arePinned || program[1] >= 3) }
+        cluster.keys.silentMembers = 2
+        try cluster.write("1")
+        let archiver = cluster.start()
+        cluster.run(10)
+        #expect(cluster.names(in: "points").count == count + 1)
+        #expect(archiver.problem != nil)
+        #expect(try cluster.report().status?.partialParts == ["the plain keys", "database 0", "the table orders"])
+        cluster.heal()
+        cluster.run(3)
+        #expect(cluster.breaks == 0)
+        try cluster.judge()
+    }
+
+    @Test func `a table that stays damaged costs no other table, and no uploads`() throws {
+        try cluster.create("users")
+        cluster.start()
+        let id = Array(try cluster.id(of: "orders").packed.readableBytesView)
+        cluster.fail(as: .damaged) { program, group in
+            group != Logbook.group && program.indices.contains { program[$0...].starts(with: id) }
+        }
+        try cluster.work(for: 2)
+        cluster.run(2)
+        let data = cluster.names(in: "data")
+        cluster.run(20)
+        #expect(cluster.names(in: "data") == data)
+        let others = cluster.state.filter { $0.key != "orders" }
+        #expect(try cluster.restore() == others)
+        cluster.heal()
+        cluster.run(5)
+        try cluster.judge()
+    }
+
+    @Test func `a bucket that takes no files is reported, and no writes are held for it`() throws {
+        cluster.start()
+        cluster.run(1)
+        let newest = try cluster.report().status?.newest
+        cluster.failBucket { if case .put = $0 { true } else { false } }
+        try cluster.work(for: 3)
+        cluster.groups.intercept = { _, group in
+            #expect(group == Logbook.group)
+            return nil
+        }
+        try cluster.work(for: 15)
+        let report = try cluster.report()
+        let status = try #require(report.status)
+        #expect(report.problem != nil && status.newest == newest)
+        #expect(status.overdueAt < cluster.scheduler.time.wall)
+        cluster.heal()
+        cluster.run(5)
+        try cluster.judge()
+    }
+
+    @Test func `the files of failed attempts do not pile up`() throws {
+        cluster.start()
+        let count = cluster.names(in: "data").count
+        cluster.bucket.fate = { call in
+            guard case .put(let name) = call, name.hasPrefix("data") else { return .succeeds(after: .zero) }
+            return .fails(after: .milliseconds(5), effectAfter: .zero)
+        }
+        try cluster.set("a", to: "1", in: "db")
+        cluster.run(30)
+        #expect(cluster.names(in: "data").count <= count + 1)
+    }
+
+    @Test func `no point is made at a time for which the node cannot vouch`() throws {
+        let archiver = cluster.start()
+        cluster.scheduler.agreement = .unchecked
+        let points = cluster.names(in: "points")
+        try cluster.work(for: 4)
+        #expect(archiver.problem == .unvouchedTime && cluster.names(in: "points") == points)
+    }
+
+    @Test func `neither a base nor the feed waits for a long interval`() throws {
+        cluster.settings.interval = .seconds(3600)
+        cluster.settings.feedHistory = .seconds(15)
+        try cluster.write("1", to: 0..<40)
+        cluster.start()
+        let points = cluster.names(in: "points")
+        #expect(points.count > 1)
+        try cluster.judge()
+        try cluster.set("a", to: "1", in: "db")
+        cluster.run(30)
+        #expect(cluster.names(in: "points") == points)
+        try cluster.set("a", to: "1", in: "keys")
+        cluster.run(6)
+        try cluster.judge()
+    }
+}
