@@ -31,6 +31,7 @@ package struct GroupInterpreters {
             if let end = try MirrorProgram.run(program, on: rows) { return end }
             return try DatabaseRun.perform(program, on: rows, at: time, within: databases, scripts: scripts)
         case .tables: return try TableInterpreter.run(program, on: rows, at: time, limits: tables)
+        case .logbook: return try LogbookProgram.run(program, on: rows)
         case nil: throw GroupFailure(.invalid, "the node that runs this group does not know its kind: upgrade it")
         }
     }

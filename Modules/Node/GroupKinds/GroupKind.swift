@@ -1,3 +1,4 @@
+import ClusterArchive
 import RedisCommands
 import RowGroups
 import StateMachines
@@ -7,8 +8,10 @@ import TableEngine
 package enum GroupKind: Hashable, Sendable {
     case database(Int)
     case tables(TableGroup)
+    case logbook
 
-    package static let all: [GroupKind] = DatabaseStep.databases.map(database) + TableGroup.all().map(tables)
+    package static let all: [GroupKind] =
+        DatabaseStep.databases.map(database) + TableGroup.all().map(tables) + [logbook]
     package static let headKeys: [ByteBuffer] = all.map { GroupKeys.standard.head(of: $0.name) }
     private static let byName: [ByteBuffer: GroupKind] = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 
@@ -21,6 +24,7 @@ package enum GroupKind: Hashable, Sendable {
         switch self {
         case .database(let number): DatabaseStep.groups[number]
         case .tables(let group): group.name
+        case .logbook: Logbook.group
         }
     }
 

@@ -26,8 +26,16 @@ package struct UpkeepProblem: Sendable {
             detail =
                 "toystore repair --lost names them; replace them with toystore restore DIR --table NAME --replace, "
                 + "delete them, or keep what is left with toystore repair --accept-loss"
+        case (.logbook, true):
+            summary = "the archive's logbook has lost data that no owner has"
+            detail = "rebuild it with toystore repair --adopt-archive PLACE"
         case (_, false):
-            let subject = if case .database(let number) = kind { "atomic database \(number)" } else { "the tables" }
+            let subject =
+                switch kind {
+                case .database(let number): "atomic database \(number)"
+                case .tables: "the tables"
+                case .logbook: "the archive's logbook"
+                }
             summary = "the upkeep of \(subject) keeps failing to \(Self.purpose(of: trouble.chore, for: kind))"
             detail = trouble.failure.reason
         }
@@ -40,7 +48,7 @@ package struct UpkeepProblem: Sendable {
         case (.visit, .tables(.shard)): "finish transactions and remove expired items"
         case (.visit, .tables(.catalogue)): "build indexes and remove deleted tables"
         case (.sweep, _): "free unused pages"
-        case (.scrub, _): "check the stored pages"
+        case (.scrub, _), (.visit, .logbook): "check the stored pages"
         }
     }
 }

@@ -104,6 +104,8 @@ final class UpkeepDriver: @unchecked Sendable {
                 if !visit.messages.isEmpty { self.control.publish(visit.messages) }
                 self.receive(.visited(visit.result, group: group))
             }
+        case .logbook:
+            receive(.visited(.success(nil), group: group))
         case nil:
             preconditionFailure("the upkeep visits the unknown group \(String(buffer: group))")
         }

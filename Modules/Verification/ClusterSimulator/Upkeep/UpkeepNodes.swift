@@ -101,6 +101,8 @@ final class UpkeepNodes {
                 cluster.perform(DatabaseVisit.request(for: number), on: group, at: node) {
                     report(.visited(DatabaseVisit($0).result, group: group))
                 }
+            case .logbook:
+                report(.visited(.success(nil), group: group))
             case nil:
                 preconditionFailure("the upkeep visits the unknown group \(String(buffer: group))")
             }
