@@ -138,8 +138,7 @@ final class Catalogue {
         }
         calls.latestVersion = max(calls.latestVersion, excerpt.version)
         if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
-        for var table in excerpt.tables where excerpt.version == cache.version && !table.isDeleting && !table.isArriving
-        {
+        for var table in excerpt.tables where excerpt.version == cache.version && table.hasItems && !table.isArriving {
             table.settings = table.settings.detached
             cache.tables[table.schema.name] = table
         }

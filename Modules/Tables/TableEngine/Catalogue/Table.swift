@@ -8,6 +8,8 @@ package struct Table: Equatable, Sendable {
     private static let format: Int = 1
     /// The same layout, while a table is arriving. A release without drafts must not use such a table.
     private static let arrivingFormat: Int = 2
+    /// The same layout, for a placeholder. It needs the capability `snapshots`.
+    private static let placeholderFormat: Int = 3
 
     package var schema: TableSchema
     /// What only the interface reads, such as tags.
@@ -24,6 +26,8 @@ package struct Table: Equatable, Sendable {
     var fence: Fence?
     /// Whether it was a draft, and its fence has not reached all shards. Its items cannot be used until then.
     package internal(set) var isArriving: Bool = false
+    /// Whether it only keeps its name for a restore. It takes no items, and snapshots leave it out. This never changes.
+    package var isPlaceholder: Bool = false
 
     package init(_ schema: TableSchema, settings: ByteBuffer = ByteBuffer()) {
         (self.schema, self.settings) = (schema, settings)
@@ -41,6 +45,9 @@ package struct Table: Equatable, Sendable {
         bare.expiry = schema.expiry.map { ExpirySchema(attribute: $0.attribute) }
         return Table(bare, settings: settings)
     }
+
+    /// Whether requests for items find it.
+    package var hasItems: Bool { !isDeleting && !isPlaceholder }
 
     var hasWork: Bool { fence != nil || !building.isEmpty }
 
@@ -66,15 +73,16 @@ package struct Table: Equatable, Sendable {
 extension Table: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         let format: Int = try buffer.unpack()
-        guard format == Self.format || format == Self.arrivingFormat else { throw .invalid("format") }
+        guard (Self.format...Self.placeholderFormat).contains(format) else { throw .invalid("format") }
         isArriving = format == Self.arrivingFormat
+        isPlaceholder = format == Self.placeholderFormat
         (schema, settings, isDeleting) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         (creationTime, building) = try (buffer.unpack(), buffer.unpack())
         (builtRow, fence) = try (buffer.unpack(), buffer.unpack())
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(isArriving ? Self.arrivingFormat : Self.format)
+        buffer.pack(isPlaceholder ? Self.placeholderFormat : isArriving ? Self.arrivingFormat : Self.format)
         buffer.pack(schema, settings, isDeleting, creationTime, building, builtRow, fence)
     }
 }

@@ -31,7 +31,7 @@ final class PlanRun {
         catalogue.open(names) { [self] result in
             do throws(TableFailure) {
                 let excerpt: Excerpt = try result.mapError(\.failure).get()
-                let present: [String] = excerpt.tables.filter { !$0.isDeleting }.map(\.schema.name)
+                let present: [String] = excerpt.tables.filter(\.hasItems).map(\.schema.name)
                 if let name = names.first(where: { !present.contains($0) }) { throw .notFound(table: name) }
                 do throws(TableError) { perform(try plan(excerpt.tables), on: excerpt) } catch { throw .refused(error) }
             } catch {

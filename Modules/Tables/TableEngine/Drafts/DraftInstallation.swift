@@ -7,7 +7,8 @@ struct DraftInstallation {
     let name: DraftName
     let itemCount: Int
     let source: UInt64
-    let consent: DraftRequest.Consent
+    /// Throws unless the draft may take the place of a table, or with `nil` a free name.
+    let consent: (Table?) throws(TableError) -> Void
     let drafts: Drafts
     let deadline: Instant
     let completion: Completion<DraftAnswer>
@@ -41,7 +42,7 @@ struct DraftInstallation {
                     guard counted == itemCount else {
                         throw .validation("The draft of the table has \(counted) items, and not \(itemCount)")
                     }
-                    if let current, !current.isDeleting { try consent(current) }
+                    try consent(current?.isDeleting == true ? nil : current)
                     replace(current)
                 } catch {
                     completion(.failure(.failed(.refused(error))))

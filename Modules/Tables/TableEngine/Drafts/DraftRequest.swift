@@ -17,6 +17,8 @@ package enum DraftRequest: Sendable {
     /// Makes the draft the table, if it has this number of items. Each load must have succeeded.
     /// The source is any number that identifies the origin of the items.
     case install(DraftName, itemCount: Int, source: UInt64, Consent)
+    /// Does the same only in place of the table with this ID, so the deletion of that table cancels the restore.
+    case installOver(placeholder: UInt64, DraftName, itemCount: Int)
     /// Removes the draft, unless it is installed.
     case discard(DraftName)
 

@@ -29,10 +29,13 @@ struct Drafts {
         case .loadPacked(let name, let items):
             DraftLoad(of: items, into: name, among: self, then: next).run()
         case .install(let name, let itemCount, let source, let consent):
-            DraftInstallation(
-                name: name, itemCount: itemCount, source: source, consent: consent, drafts: self,
-                deadline: calls.now.advanced(by: calls.limits.timeout), completion: next
-            ).run()
+            install(name, itemCount: itemCount, source: source, then: next) { (old) throws(TableError) in
+                if let old { try consent(old) }
+            }
+        case .installOver(let placeholder, let name, let itemCount):
+            install(name, itemCount: itemCount, source: placeholder, then: next) { (old) throws(TableError) in
+                guard old?.schema.id == placeholder else { throw TableError(.inUse, "The restore was cancelled") }
+            }
         case .discard(let name):
             send(.discard, of: name) { next($0.map { _ in .done }) }
         }
@@ -63,6 +66,16 @@ struct Drafts {
                 if finished.isEmpty { next(results.first?.setback) } else { tidy(after: finished, then: next) }
             }
         }
+    }
+
+    private func install(
+        _ name: DraftName, itemCount: Int, source: UInt64, then next: @escaping Completion<DraftAnswer>,
+        consent: @escaping (Table?) throws(TableError) -> Void
+    ) {
+        DraftInstallation(
+            name: name, itemCount: itemCount, source: source, consent: consent, drafts: self,
+            deadline: calls.now.advanced(by: calls.limits.timeout), completion: next
+        ).run()
     }
 
     private func spread(_ fence: Fence, then next: @escaping Completion<[Done]>) {

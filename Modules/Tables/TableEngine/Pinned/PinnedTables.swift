@@ -15,10 +15,10 @@ package enum PinnedTables {
     }
 
     /// Returns the table in such a row without its work in progress, which a restore does not inherit; `nil` if it is
-    /// being deleted. An arriving table has all of its items.
+    /// being deleted, or is a placeholder. An arriving table has all of its items.
     package static func definition(in row: ByteBuffer) throws(GroupFailure) -> Table? {
         let stored = try Table(stored: row)
-        guard !stored.isDeleting else { return nil }
+        guard stored.hasItems else { return nil }
         var table = Table(stored.schema, settings: stored.settings.detached)
         table.creationTime = stored.creationTime
         return table

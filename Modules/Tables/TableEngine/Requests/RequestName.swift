@@ -37,7 +37,7 @@ package struct RequestName: Equatable, Sendable {
     /// The digest of the invocation, if it has one.
     var invocation: ByteBuffer? { if case .token(_, let invocation) = kind { invocation?.digest } else { digest } }
 
-    var isRetry: Bool {
+    package var isRetry: Bool {
         switch kind {
         case .invocation(let isRetry): isRetry
         case .token(_, let invocation): invocation?.isRetry ?? false

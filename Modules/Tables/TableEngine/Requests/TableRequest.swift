@@ -80,3 +80,7 @@ package struct TableSize: Equatable, Sendable {
             receiptBytes: other.receiptBytes.map { $0 + (receiptBytes ?? 0) })
     }
 }
+
+extension TableSize {
+    package init(items: Int, bytes: Int) { self.init(itemCount: items, byteCount: bytes) }
+}
