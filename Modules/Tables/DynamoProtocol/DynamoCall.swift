@@ -47,7 +47,11 @@ package struct DynamoCall: Sendable {
         "TagResource": TagCalls.tag, "UntagResource": TagCalls.untag, "ListTagsOfResource": TagCalls.list,
         "UpdateTimeToLive": ExpiryCalls.update, "DescribeTimeToLive": ExpiryCalls.describe,
         "DescribeLimits": ServiceCalls.limits, "DescribeEndpoints": ServiceCalls.endpoints,
-        "DescribeContinuousBackups": ServiceCalls.backups,
+        "DescribeContinuousBackups": ContinuousBackupCalls.describe,
+        "UpdateContinuousBackups": ContinuousBackupCalls.update,
+        "CreateBackup": BackupCalls.create, "DescribeBackup": BackupCalls.describe, "ListBackups": BackupCalls.list,
+        "DeleteBackup": BackupCalls.delete, "RestoreTableFromBackup": RestoreCalls.fromBackup,
+        "RestoreTableToPointInTime": RestoreCalls.toPointInTime,
         "PutItem": ItemCalls.put, "GetItem": ItemCalls.get, "UpdateItem": ItemCalls.update,
         "DeleteItem": ItemCalls.delete, "BatchGetItem": BatchCalls.get, "BatchWriteItem": BatchCalls.write,
         "Query": PageCall.query, "Scan": PageCall.scan,
@@ -74,6 +78,7 @@ package struct DynamoCall: Sendable {
             if case .edit(let table, _, let edit) = translation.request {
                 translation.request = .edit(table, request: origin.names(of: operation, given)?[0], edit)
             }
+            translation.backupCall?.request.name = origin.names(of: operation, given)?[0]
         } catch {
             throw DynamoReply(error)
         }
@@ -84,6 +89,8 @@ package struct DynamoCall: Sendable {
     package var itemCount: Int { translation.itemCount }
     /// What the tables have to do, unless the reply needs nothing of them.
     package var request: TableRequest? { translation.request.map { translation.needsSizes ? .measuring($0) : $0 } }
+    /// What a node with an archive does in place of ``request``. Without either, the call has to be refused.
+    package var backupCall: TableBackupCall? { translation.backupCall }
 
     /// Returns the reply, given the outcome of ``request``. `mayList` selects the tables that the caller may see.
     package func reply(to outcome: TableOutcome?, mayList: (String) -> Bool) -> DynamoReply {

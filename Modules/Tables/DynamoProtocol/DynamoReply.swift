@@ -33,7 +33,7 @@ package struct DynamoReply: Error, Sendable {
         (self.status, body, errorType) = (status, ByteBuffer(bytes: json.bytes), type)
     }
 
-    init(_ error: TableError) {
+    package init(_ error: TableError) {
         let type: String =
             switch error.kind {
             case .validation: "ValidationException"
@@ -50,7 +50,7 @@ package struct DynamoReply: Error, Sendable {
         }
     }
 
-    init(_ failure: TableFailure) {
+    package init(_ failure: TableFailure) {
         switch failure {
         case .refused(let error): self.init(error)
         case .notFound(let table): self.init(.absence(of: table))

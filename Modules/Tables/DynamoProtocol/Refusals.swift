@@ -10,7 +10,7 @@ enum Refusals {
     /// The reasons, by parts of the names of operations.
     private static let operations: KeyValuePairs<String, String> = [
         "Execute": "use the operations for items in place of PartiQL", "Stream": streams, "GetRecords": streams,
-        "GetShardIterator": streams, "Backup": "use `toystore backup`", "Restore": "use `toystore restore`",
+        "GetShardIterator": streams,
         "Export": "it needs Amazon S3", "Import": "it needs Amazon S3", "Bulk": "use BatchWriteItem",
         "GlobalTable": regions, "Replica": regions, "ResourcePolicy": policies, "Vectors": vectors,
         "ContributorInsights": "it needs Amazon CloudWatch",

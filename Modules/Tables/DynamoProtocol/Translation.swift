@@ -16,10 +16,12 @@ struct Translation: Sendable {
     var itemCount: Int = 1
     /// Whether the reply to an edit has the sizes of the table.
     var needsSizes: Bool = false
+    var backupCall: TableBackupCall?
 }
 
 extension Translation {
     typealias Results = [Result<OperationResult, TableFailure>]
+    typealias Change = @Sendable (inout Table, inout TableSettings) throws(TableError) -> Void
     typealias TableWriter = @Sendable (Table, [TableSize]?, inout JSONWriter) throws -> Void
 
     /// Creates a call for items. Its plan gets a table for each access, and returns `count` operations.
@@ -53,19 +55,26 @@ extension Translation {
     }
 
     /// Creates a call that changes a table which exists.
-    init(
-        editing name: String, edit: @escaping @Sendable (inout Table, inout TableSettings) throws(TableError) -> Void,
-        reply: TableWriter? = nil
-    ) {
-        let request: TableRequest = .edit(name) { old throws(TableError) in
-            guard var table = old else { throw .absence(of: name) }
+    init(editing name: String, edit: @escaping Change, reply: TableWriter? = nil) {
+        self.init(DynamoCall.Access(table: name, writes: true), .edit(name, Self.edit(of: name, edit)), reply: reply)
+    }
+
+    /// Creates a call that needs an archive.
+    init(_ accesses: [DynamoCall.Access], work: TableBackupRequest.Work, reply: @escaping TableBackupCall.Writer) {
+        self.init(accesses: accesses, backupCall: TableBackupCall(work, write: reply))
+    }
+
+    /// Returns the edit of a table which exists. A placeholder can only be deleted.
+    static func edit(of name: String, _ change: @escaping Change) -> TableRequest.Edit {
+        { old throws(TableError) in
+            guard let old else { throw .absence(of: name) }
+            var table = old
             var settings: TableSettings = try TableSettings(of: table)
-            try edit(&table, &settings)
+            try change(&table, &settings)
             table.settings = settings.packed
-            guard old?.isDeleting == true, table != old else { return table }
-            throw TableError(.inUse, "Attempt to change a resource which is still in use: \(name) is being deleted")
+            if old.hasItems || table == old || table.isDeleting != old.isDeleting { return table }
+            throw TableError(.inUse, "Attempt to change a resource which is still in use: \(name) \(old.occupation)")
         }
-        self.init(DynamoCall.Access(table: name, writes: true), request, reply: reply)
     }
 }
 

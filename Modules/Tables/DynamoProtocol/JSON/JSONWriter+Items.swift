@@ -44,6 +44,9 @@ extension JSONWriter {
         write(json: literal.description)
     }
 
+    /// Writes a time that is given in milliseconds since 1970.
+    mutating func write(_ name: String, time: UInt64?) { write(name, literal: time.map { Double($0) / 1000 }) }
+
     mutating func write(_ name: String, _ item: Item?) {
         guard let item else { return }
         write(name: name)

@@ -53,6 +53,15 @@ struct Parameter: Sendable {
         return number
     }
 
+    /// Returns a time in milliseconds since 1970. It is given in seconds.
+    func time() throws(TableError) -> UInt64 {
+        guard let seconds = Double(String(buffer: json)), seconds.isFinite else {
+            throw TableError(.serialization, "Expected the seconds since 1970 for \(name), not \(String(buffer: json))")
+        }
+        let endOfYear9999: Double = 253_402_300_799
+        return UInt64((min(max(seconds, 0), endOfYear9999) * 1e6).rounded()) / 1000
+    }
+
     /// Returns what one of some words stands for.
     func choice<Meaning>(_ choices: KeyValuePairs<String, Meaning>) throws(TableError) -> Meaning {
         try choice(among: choices, by: \.key).value
@@ -119,6 +128,13 @@ struct Parameters: Sendable {
     func required(_ name: String) throws(TableError) -> Parameter {
         if let member = self[name] { return member }
         throw Parameter(ByteBuffer(), named: name, in: path).violation("not be null")
+    }
+
+    /// Returns only some of the members, each under another name.
+    func renamed(_ names: KeyValuePairs<String, String>) -> Parameters {
+        var result = self
+        result.all = names.compactMap { old, new in self[old].map { Parameter($0.json, named: new, in: path) } }
+        return result
     }
 
     /// Returns the only one of some members that it has, and what its name stands for.

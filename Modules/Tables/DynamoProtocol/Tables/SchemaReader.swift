@@ -17,6 +17,9 @@ struct SchemaReader: Sendable {
         }
     }
 
+    /// Creates a reader that knows the attributes of a table's keys.
+    init(of schema: TableSchema) { definitions = schema.keyAttributes }
+
     private func definition(of name: String) -> KeyAttribute? { definitions.first { $0.name.isSpelled(as: name) } }
 
     /// Reads a `KeySchema`. Each part of that of a global index can have four attributes.

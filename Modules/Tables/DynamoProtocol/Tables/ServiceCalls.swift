@@ -19,15 +19,4 @@ enum ServiceCalls {
             }
         }
     }
-
-    static func backups(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
-        var translation: Translation = Translation(describing: try given.tableName()) { _, _, json in
-            json.object("ContinuousBackupsDescription") { json in
-                json.write("ContinuousBackupsStatus", "DISABLED")
-                json.object("PointInTimeRecoveryDescription") { $0.write("PointInTimeRecoveryStatus", "DISABLED") }
-            }
-        }
-        translation.absence = { DynamoReply(error: "TableNotFoundException", "Table not found: \($0)") }
-        return translation
-    }
 }

@@ -45,7 +45,7 @@ enum TableCalls {
         let name: String = table.schema.name
         let request: TableRequest = .edit(name) { old throws(TableError) in
             guard let old else { return table }
-            throw TableError(.inUse, "Table \(old.isDeleting ? "is being deleted" : "already exists"): \(name)")
+            throw TableError(.inUse, "Table \(old.occupation): \(name)")
         }
         return Translation(DynamoCall.Access(table: name, writes: true), request) { table, _, json in
             try TableDescription(table, sizes: [], region: origin.region()).write(as: "TableDescription", to: &json)
@@ -59,16 +59,21 @@ enum TableCalls {
     }
 
     static func delete(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
-        Translation(editing: try given.tableName()) { table, settings throws(TableError) in
+        let name = try given.tableName()
+        let edit = Translation.edit(of: name) { table, settings throws(TableError) in
             guard !settings.isProtected else {
                 throw .validation(
                     "Resource cannot be deleted as it is currently protected against deletion. "
                         + "Disable deletion protection first.")
             }
             table.isDeleting = true
-        } reply: { table, sizes, json in
+        }
+        let access = DynamoCall.Access(table: name, writes: true)
+        var translation = Translation(access, .edit(name, edit)) { table, sizes, json in
             try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
         }
+        translation.backupCall = TableBackupCall(describingTableOf: .deleteTable(name, edit), from: origin)
+        return translation
     }
 
     static func list(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {

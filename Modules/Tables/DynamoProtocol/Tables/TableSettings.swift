@@ -2,9 +2,11 @@ import StateMachines
 import TableEngine
 import TableItems
 
-/// What a table has besides its schema. Only the protection has an effect: tools set the rest, and expect to read it.
+/// What a table has besides its schema. Most of it has no effect: tools set it, and expect to read it.
 struct TableSettings: Equatable, Sendable {
     private static let format: Int = 1
+    /// Appends the period and the origin. It is only used if one of them is set, which needs the capability `snapshots`.
+    private static let archiveFormat: Int = 2
 
     var isOnDemand: Bool = false
     var isProtected: Bool = false
@@ -13,6 +15,9 @@ struct TableSettings: Equatable, Sendable {
     var throughputs: [Throughput] = [Throughput(index: nil)]
     /// Strings by their keys.
     var tags: Item = Item()
+    /// The period that was asked for; `nil` while point-in-time recovery is off.
+    var recoveryDays: Int?
+    var origin: RestoreOrigin?
 
     init() {}
 
@@ -65,12 +70,21 @@ struct TableSettings: Equatable, Sendable {
 
 extension TableSettings: Packable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try buffer.unpack() == Self.format else { throw .invalid("format") }
+        let format: Int = try buffer.unpack()
+        guard format == Self.format || format == Self.archiveFormat else { throw .invalid("format") }
         (isOnDemand, isProtected, tableClass) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         (throughputs, tags) = try (buffer.unpack(), buffer.unpack())
+        guard format == Self.archiveFormat else { return }
+        recoveryDays = try buffer.unpack()
+        origin = try buffer.unpack()
+        guard usesArchive else { throw .invalid("format") }
     }
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(Self.format, isOnDemand, isProtected, tableClass, throughputs, tags)
+        buffer.pack(usesArchive ? Self.archiveFormat : Self.format)
+        buffer.pack(isOnDemand, isProtected, tableClass, throughputs, tags)
+        if usesArchive { buffer.pack(recoveryDays, origin) }
     }
+
+    private var usesArchive: Bool { recoveryDays != nil || origin != nil }
 }
