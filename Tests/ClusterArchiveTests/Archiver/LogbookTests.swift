@@ -1,5 +1,6 @@
 import GroupSnapshots
 import StateMachines
+import TableEngine
 import TableItems
 import Testing
 
@@ -36,8 +37,10 @@ import Testing
         checkpoint.hasDroppedBase = true
         checkpoint.clock = RetentionClock(time: 11, behindFor: 12)
         checkpoint.storedBytes = 13
+        checkpoint.deletedTables = [DeletedTable(name: "e", time: 14)]
         try expect(
-            checkpoint, is: "115 1 97 1 98 1 99 #1 #2 0 0 1 1 100 1 #3 #4 #5 1 #6 0 1 #7 #8 1 #9 1 #10 1 #11 #12 13")
+            checkpoint,
+            is: "126 1 97 1 98 1 99 #1 #2 0 0 1 1 100 1 #3 #4 #5 1 #6 0 1 #7 #8 1 #9 1 #10 1 #11 #12 13 1 1 101 #14")
 
         var status = ArchiveStatus()
         status.place = "a"
@@ -53,7 +56,14 @@ import Testing
         status.storedBytes = 10
         try expect(status, is: "47 1 97 1 98 1 2 #3 0 #4 #5 #6 0 1 1 99 7 8 9 10")
 
-        try expect(BackupOrder(id: 1, name: "a", tableID: 2, tableName: "b", time: 3), is: "28 #1 1 97 #2 1 98 #3")
+        var order = BackupOrder(id: 1, name: "a", tableID: 2, tableName: "b", time: 3)
+        order.tableTime = 4
+        order.byteCount = 5
+        let orderBytes = "40 #1 1 97 #2 1 98 #3 1 #4 0 1 5"
+        try expect(order, is: orderBytes)
+        let name = RequestName(digest: ByteBuffer(string: "c"), .invocation(isRetry: true))
+        try expect(BackupReceipt(of: name, about: order, at: 6), is: "52 1 99 1 #6 " + orderBytes)
+        try expect(RestoreJob(id: 1, table: "a", backup: 2), is: "20 #1 1 97 1 #2 1")
         try expect([BackupVerdict(id: 1, point: 2), BackupVerdict(id: 3, point: nil)], is: "2 #1 1 2 #3 0")
     }
 

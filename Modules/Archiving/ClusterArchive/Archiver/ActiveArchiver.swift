@@ -51,7 +51,7 @@ final class ActiveArchiver {
         timetable.poll = context.now.advanced(by: context.limits.pollInterval)
         guard let chain, context.now < timetable.survey else { return open(then: done) }
         context.logbook.rows(
-            [.version, .baseOrder, .adoptionOrder, .backupsVersion],
+            [.version, .baseOrder, .adoptionOrder, .backupsVersion, .pointOrder, .pointAnswer],
             then: unlessFailed(done) { self.goOn(with: chain, seeing: $0, then: done) })
     }
 
@@ -65,6 +65,11 @@ final class ActiveArchiver {
         housekeeper?.tend(chain)
         if rows[.backupsVersion] != ordersVersion {
             readOrders(then: next)
+        } else if rows[.pointOrder] != rows[.pointAnswer] {
+            // Readers learn of a confirmation only from a note.
+            timetable.note = context.now
+            beginPoint(
+                after: chain, then: unlessFailed(next) { _ in self.publisher.answer(rows[.pointOrder], then: next) })
         } else if timetable.point <= context.now {
             beginPoint(after: chain, then: next)
         } else if timetable.feed <= context.now {

@@ -22,6 +22,7 @@ struct ArchiveCheckpoint: ArchiveRecord {
     var hasDroppedBase: Bool = false
     var clock: RetentionClock = RetentionClock()
     var storedBytes: Int = 0
+    var deletedTables: [DeletedTable] = []
 
     init(label: ArchiveFile) { self.label = label }
 
@@ -40,12 +41,13 @@ struct ArchiveCheckpoint: ArchiveRecord {
         hasDroppedBase = try fields.unpack()
         clock = try RetentionClock(time: fields.unpack(), behindFor: fields.unpack())
         storedBytes = try fields.unpack()
+        deletedTables = try fields.unpack()
     }
 
     func encode(fields: inout ByteBuffer) {
         fields.pack(label, place, term, holder, note, origin.pins, origin.feed, origin.tokens)
         fields.pack(heldUntil, oldestTime, whole, tables, failedBackups, hasDroppedBase)
-        fields.pack(clock.time, clock.behindFor, storedBytes)
+        fields.pack(clock.time, clock.behindFor, storedBytes, deletedTables)
     }
 }
 

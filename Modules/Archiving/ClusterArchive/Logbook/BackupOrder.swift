@@ -10,6 +10,10 @@ package struct BackupOrder: ArchiveRecord {
     package let tableName: String
     /// When it was made, in milliseconds since 1970.
     package let time: UInt64
+    /// What listings show of the table: when it was created, and its size. The archive does not keep them.
+    var tableTime: UInt64?
+    var itemCount: Int?
+    var byteCount: Int?
 
     package init(id: UInt64, name: String, tableID: UInt64, tableName: String, time: UInt64) {
         self.id = id
@@ -28,9 +32,14 @@ package struct BackupOrder: ArchiveRecord {
         try self.init(
             id: fields.unpack(), name: fields.unpack(), tableID: fields.unpack(), tableName: fields.unpack(),
             time: fields.unpack())
+        tableTime = try fields.unpack()
+        itemCount = try fields.unpack()
+        byteCount = try fields.unpack()
     }
 
-    package func encode(fields: inout ByteBuffer) { fields.pack(id, name, tableID, tableName, time) }
+    package func encode(fields: inout ByteBuffer) {
+        fields.pack(id, name, tableID, tableName, time, tableTime, itemCount, byteCount)
+    }
 
     /// Returns the backup at a point, if the table is restorable there.
     func backup(at manifest: PointManifest) -> NamedBackup? {

@@ -30,6 +30,25 @@ package struct Logbook {
         }
     }
 
+    /// Asks for a point or a confirmation that begins after this call, and gives the number of the order.
+    func orderPoint(then next: @escaping ArchiveCompletion<Int>) {
+        let found: ArchiveCompletion<LogbookRows> = unlessFailed(next) { (stored) throws(ArchiveFailure) in
+            let number = (try stored.records(.pointOrder, as: Int.self).first ?? 0) + 1
+            var order = LogbookWrite()
+            order.expect(LogbookTag.pointOrder.key, toBe: stored[.pointOrder])
+            order.set(LogbookTag.pointOrder.key, to: number.packed)
+            // After a conflict, another order with this number was made during the call, which serves as well.
+            write(order) { next($0.map { _ in number }) }
+        }
+        rows([.pointOrder], then: found)
+    }
+
+    func hasPoint(for order: Int, then next: @escaping ArchiveCompletion<Bool>) {
+        read([LogbookTag.pointAnswer.range], then: next) { (rows) throws(ArchiveFailure) in
+            try rows.records(.pointAnswer, as: Int.self).contains { $0 >= order }
+        }
+    }
+
     /// Asks the archiver to break all parts, so that later points need none of the earlier files.
     package func orderBase(then next: @escaping ArchiveCompletion<Void>) {
         var order = LogbookWrite()

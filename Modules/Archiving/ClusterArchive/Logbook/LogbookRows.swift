@@ -16,6 +16,11 @@ package enum LogbookTag: UInt8, Sendable {
     case backupsVersion = 9
     case backup = 10
     case backupDetails = 11
+    case pointOrder = 12
+    case pointAnswer = 13
+    case restoresVersion = 14
+    case restore = 15
+    case receipt = 16
 
     package var key: ByteBuffer { ByteBuffer(integer: rawValue) }
     package var range: KeyRange { KeyRange(prefix: key) }

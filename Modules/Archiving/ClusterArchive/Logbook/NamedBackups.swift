@@ -39,10 +39,7 @@ package struct NamedBackups {
             let reason = "a backup's names may have \(Self.nameBytes) bytes, and its details \(Self.detailBytes)"
             return logbook.scheduler.complete(next, with: .failure(ArchiveFailure(.invalid, reason)))
         }
-        var write = edit(order.id, order: order, details: details)
-        write.expect(LogbookTag.backup.key(of: order.id), toBe: nil)
-        write.quota = LogbookWrite.Quota(LogbookTag.backup.range, limit: limit)
-        logbook.write(write) { next($0.map { $0 != .overQuota }) }
+        logbook.write(addition(of: order, details: details)) { next($0.map { $0 != .overQuota }) }
     }
 
     /// Gives all backups, the oldest first.
@@ -57,8 +54,17 @@ package struct NamedBackups {
 
     /// Removes a backup if it exists. The archiver then retires its files.
     package func delete(_ id: UInt64, then next: @escaping ArchiveCompletion<Void>) {
-        logbook.write(edit(id, order: nil, details: nil)) { next($0.map { _ in () }) }
+        logbook.write(removal(of: id)) { next($0.map { _ in () }) }
     }
+
+    func addition(of order: BackupOrder, details: ByteBuffer?) -> LogbookWrite {
+        var write = edit(order.id, order: order, details: details)
+        write.expect(LogbookTag.backup.key(of: order.id), toBe: nil)
+        write.quota = LogbookWrite.Quota(LogbookTag.backup.range, limit: limit)
+        return write
+    }
+
+    func removal(of id: UInt64) -> LogbookWrite { edit(id, order: nil, details: nil) }
 
     private func edit(_ id: UInt64, order: BackupOrder?, details: ByteBuffer?) -> LogbookWrite {
         var write = LogbookWrite()

@@ -74,6 +74,7 @@ struct ArchiveChain {
         }
         let beginsRound = next.contents.roundTime == next.point.time
         checkpoint.hasDroppedBase = !beginsRound && (dropsBase || checkpoint.hasDroppedBase)
+        if let manifest { checkpoint.noteDeletions(between: manifest, and: next) }
         manifest = next
     }
 

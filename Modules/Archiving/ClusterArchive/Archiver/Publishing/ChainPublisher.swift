@@ -64,6 +64,13 @@ final class ChainPublisher {
         swap(write, then: next)
     }
 
+    /// Tells all nodes that the announced chain has what the cluster had when a point was ordered.
+    func answer(_ order: ByteBuffer?, then next: @escaping ArchiveCompletion<Void>) {
+        var write = LogbookWrite()
+        write.set(LogbookTag.pointAnswer.key, to: order)
+        swap(write, then: next)
+    }
+
     /// Tries to show a problem, or its end, to all nodes. That deposes nobody.
     func report(_ problem: ArchiveFailure?, then next: @escaping () -> Void) {
         if let reported, reported.problem == problem, reported.version == version { return next() }
