@@ -236,7 +236,7 @@ let package = Package(
                 "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
                 "RowGroups",
                 "TableItems", "TableEngine", "GroupSnapshots", deque, "Ring", "ReplicaHandoff", "Backup",
-                "DynamoProtocol",
+                "DynamoProtocol", "NodeCore",
             ]),
         tests(
             "ClusterArchive",

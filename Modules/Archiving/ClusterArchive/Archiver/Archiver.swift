@@ -22,7 +22,10 @@ package final class Archiver {
         didSet { if problem != oldValue { context.node.observe(.problemChanged(to: problem)) } }
     }
 
-    private let context: ArchiverContext
+    /// Whether it is active, and fails. A hanging bucket shows here long before its retries have run out.
+    var isStuck: Bool { role == .active && (backoff.failures > 1 || context.bucket.isFailing) }
+
+    let context: ArchiverContext
     private var active: ActiveArchiver?
     private var backoff: Backoff = Backoff()
     private var isBusy: Bool = false

@@ -31,7 +31,7 @@ final class ArchiverContext {
     let node: any ArchiverPort
     /// The bucket as the driver has given it, and with retries.
     let place: any Bucket
-    let bucket: any Bucket
+    let bucket: RetryingBucket
     let logbook: Logbook
     let snapshots: SnapshotSource
 

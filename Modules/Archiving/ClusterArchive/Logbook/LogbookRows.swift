@@ -16,6 +16,7 @@ package enum LogbookTag: UInt8, Sendable {
     case backupsVersion = 9
     case backup = 10
     case backupDetails = 11
+    case candidate = 20
 
     package var key: ByteBuffer { ByteBuffer(integer: rawValue) }
     package var range: KeyRange { KeyRange(prefix: key) }

@@ -3,6 +3,8 @@ import StateMachines
 
 /// A bucket that repeats a call a few times while another is unavailable.
 final class RetryingBucket: Bucket {
+    /// Whether the last attempt has failed.
+    private(set) var isFailing: Bool = false
     private let bucket: any Bucket
     private let scheduler: any Scheduler
     private let limits: ArchiveFileLimits
@@ -34,6 +36,7 @@ final class RetryingBucket: Bucket {
         _ call: @escaping (@escaping ArchiveCompletion<Value>) -> Void
     ) {
         call { [self] result in
+            if case .failure = result { isFailing = true } else { isFailing = false }
             guard case .failure(let failure) = result, failure.kind == .unavailable, retries < limits.retries else {
                 return next(result)
             }

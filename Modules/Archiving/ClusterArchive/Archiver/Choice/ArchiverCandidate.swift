@@ -1,0 +1,26 @@
+import StateMachines
+import TableItems
+
+/// The row of the logbook by which a running node offers to archive.
+package struct ArchiverCandidate: ArchiveRecord {
+    let node: NodeID
+    let bootID: UInt64
+    /// Its position in the queue. The lowest is the first.
+    let turn: UInt64
+
+    var key: ByteBuffer {
+        var bytes = LogbookTag.candidate.key(of: node.high)
+        bytes.writeInteger(node.low)
+        return bytes
+    }
+}
+
+extension ArchiverCandidate {
+    package init(fields: inout ByteBuffer) throws(DecodingFailure) {
+        node = try NodeID(high: fields.unpack(), low: fields.unpack())
+        bootID = try fields.unpack()
+        turn = try fields.unpack()
+    }
+
+    package func encode(fields: inout ByteBuffer) { fields.pack(node.high, node.low, bootID, turn) }
+}
