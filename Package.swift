@@ -397,7 +397,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems",
+                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces",
             ]),
         tests(
             "NodeRuntime",

@@ -42,6 +42,13 @@ package enum ArchivePlace: Equatable, Sendable, CustomStringConvertible {
     package func bucket(
         for access: Access, environment: [String: String], on loop: JobLoop, timeout: Duration = PlaceBucket.timeout
     ) throws(ArchiveFailure) -> PlaceBucket {
+        try prepareBucket(for: access, environment: environment, timeout: timeout)(loop)
+    }
+
+    /// Does the same for a loop that does not exist yet.
+    package func prepareBucket(
+        for access: Access, environment: [String: String], timeout: Duration = PlaceBucket.timeout
+    ) throws(ArchiveFailure) -> @Sendable (JobLoop) -> PlaceBucket {
         let store: any FileStore
         switch self {
         case .folder(let path):
@@ -53,7 +60,17 @@ package enum ArchivePlace: Equatable, Sendable, CustomStringConvertible {
             throw ArchiveFailure(needingTLS: location.description)
             #endif
         }
-        return PlaceBucket(store, at: description, for: access, on: loop, timeout: timeout)
+        return { PlaceBucket(store, at: description, for: access, on: $0, timeout: timeout) }
+    }
+
+    /// Returns whether this is a folder inside a directory, or around it. A mount that hangs is neither.
+    package func overlaps(directory: String) async -> Bool {
+        guard case .folder(let path) = self else { return false }
+        let compare: @Sendable () -> Bool = {
+            zip(Directory(path: path).realNames, Directory(path: directory).realNames).allSatisfy { $0 == $1 }
+        }
+        let answer = try? await Timeout(duration: .seconds(5)).limit { try await BlockingThread().perform(compare) }
+        return answer ?? false
     }
 }
 

@@ -3,7 +3,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
     /// The kinds that this release reports, the most urgent first.
     package enum Kind: String, CaseIterable, Sendable {
         case split, quorum, storage, damage, clock, unreachable, unready, stuck, upkeep, reaping, quarantine, moving,
-            catchup
+            catchup, archive, standby
     }
 
     /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.

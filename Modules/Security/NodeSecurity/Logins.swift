@@ -24,6 +24,7 @@ final class Logins: Sendable {
         self.identify = identify
     }
 
+    var ledger: AccessLedger { state.withLock { $0.ledger } }
     var servesPlaintext: Bool { allowsPlaintext.load(ordering: .relaxed) }
 
     /// Applies a ledger, or the current one again, at a time in milliseconds since 1970. Returns whether a token that

@@ -148,6 +148,8 @@ package final class NodeGuard: Reception {
 
     // MARK: - The ledger
 
+    package var ledger: AccessLedger { logins.ledger }
+
     /// Begins to keep the ledger in step with the other members.
     ///
     /// - Parameters:

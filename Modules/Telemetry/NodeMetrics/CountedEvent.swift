@@ -28,6 +28,7 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case operationRejected, byteWritten, byteCopied, byteFreed, checkpoint
     case syncFailed, checkpointFailed, compactionFailed, metadataNotWritten
     case damagedFile, partitionRestored
+    case archivePoint, archiveBreak
 }
 
 extension CountedEvent {

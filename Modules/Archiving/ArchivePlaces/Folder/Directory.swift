@@ -13,6 +13,20 @@ struct Directory: Hashable, Sendable {
         return Directory(path: slash == path.startIndex ? "/" : String(path[..<slash]))
     }
 
+    /// The names on the way from the root, without links. The directory need not exist.
+    var realNames: [Substring] {
+        if let real = realpath(path, nil) {
+            defer { free(real) }
+            return String(cString: real).split(separator: "/")
+        }
+        guard parent != self else { return [path[...]] }
+        switch path.split(separator: "/", omittingEmptySubsequences: false).last ?? "" {
+        case "", ".": return parent.realNames
+        case "..": return parent.realNames.dropLast()
+        case let name: return parent.realNames + [name]
+        }
+    }
+
     /// Opens the directory, which makes a client of NFS notice the files that other hosts have added.
     func exists() throws(StorageFailure) -> Bool {
         guard let stream = opendir(path) else {

@@ -32,6 +32,9 @@ package struct ArchiverSettings: Sendable {
 
     /// The time between points while a base advances.
     var baseInterval: Duration { min(interval, limits.baseInterval) }
+
+    /// Returns the sentence by which any node shows a problem of this one.
+    package func describe(_ problem: ArchiveFailure) -> String { "\(nodeName), archiving to \(place): \(problem)" }
 }
 
 /// The sizes and times of an archiver.

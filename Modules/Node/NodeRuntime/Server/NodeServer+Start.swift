@@ -20,6 +20,12 @@ extension NodeServer {
                 "this process may only have \(DescriptorLimit.current) files and connections open, but a node needs at least \(minimum); raise the limit to 4096 or more (ulimit -n, or LimitNOFILE= in a systemd unit)"
             )
         }
+        var opened = configuration
+        do {
+            try await opened.archive.open(beside: configuration.directory)
+        } catch {
+            throw .configuration("--\(error.key): \(error.reason)")
+        }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: threads)
         do throws(StartFailure) {
             let metrics = MetricsRecorder(
@@ -27,7 +33,7 @@ extension NodeServer {
             var observers = NodeObservers(log: ObservationLogger(logger: logger), metrics: metrics)
             configuration.observers.forEach { observers.subscribe($0) }
             let environment: NodeEnvironment = NodeEnvironment(
-                configuration: configuration, group: group, observers: observers, metrics: metrics)
+                configuration: opened, group: group, observers: observers, metrics: metrics)
             return try await NodeLaunch(environment, logger: logger).run()
         } catch {
             try? await group.shutdownGracefully()

@@ -203,6 +203,8 @@ public final class NodeServer: Sendable {
     /// Takes no more connections, waits for the requests in flight, refuses further ones, and waits for the rest.
     private func drainRequests(grace: Duration, refusingFor lastPart: Duration) async {
         watches.forEach { $0.cancel() }
+        // First, or it would take the refusals of this node for unreadable parts.
+        await server.archive?.stop()
         for shard in shards { shard.beginStop() }
         server.endQueries()
         await listener.close()

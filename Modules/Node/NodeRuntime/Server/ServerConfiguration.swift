@@ -148,6 +148,7 @@ public struct ServerConfiguration: Sendable {
     /// The number of shards of all tables, if this node creates the cluster's first one.
     package var tableShardCount: Int = TableLimits().shardCount
     package static let tableShardCounts: ClosedRange<Int> = TableLimits.shardCounts
+    package var archive: ArchiveConfiguration = ArchiveConfiguration()
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()
     /// The number of event loops, each of which has a request shard, 1 to 64. If it is `nil`, there is one fewer than

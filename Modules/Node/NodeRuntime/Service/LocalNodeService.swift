@@ -22,6 +22,7 @@ final class LocalNodeService: NodeService, KeyService {
     let control: ControlRunner
     let backups: BackupService
     let groups: GroupRouter
+    let archive: ArchiveDriver?
     let sizes: SizeCache
     private let security: NodeGuard?
     private let nextShard = Atomic(0)
@@ -38,8 +39,9 @@ final class LocalNodeService: NodeService, KeyService {
 
     init(
         clusterName: String, valueByteLimit: Int, shards: [ShardRunner], control: ControlRunner, backups: BackupService,
-        groups: GroupRouter, security: NodeGuard?
+        groups: GroupRouter, archive: ArchiveDriver?, security: NodeGuard?
     ) {
+        self.archive = archive
         self.security = security
         self.groups = groups
         self.clusterName = clusterName

@@ -76,11 +76,12 @@ struct NodeAssembly {
             limits: configuration.databaseLimits,
             memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers,
             tableShardCount: configuration.tableShardCount)
+        let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
+        let archive = ArchiveDriver(configuration, name: name, control: control)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
-            control: control, backups: backups, groups: groups, security: security)
+            control: control, backups: backups, groups: groups, archive: archive, security: security)
         let gate: Gate = makeGate(before: service, settings, control: control, traffic: traffic)
-        let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
 
         var dialer: PeerDialer = port.dialer
         dialer.admit = { [releases = control.releases] in releases.refusal(ofNodeWith: $0) }
@@ -101,6 +102,8 @@ struct NodeAssembly {
         let groupFrames = FrameBudget(byteLimit: configuration.bufferBytes(atMost: 32 << 20))
         let rpc = RPCService(of: service, behind: gate, security: security, groupFrames: groupFrames)
         await admit(to: rpc, shards: shards, control: control)
+        // Only now does the node know the tokens.
+        archive?.start(at: service, security: security)
 
         return NodeServer(
             service: service, gate: gate, security: security, name: name, endpoint: endpoint, group: environment.group,

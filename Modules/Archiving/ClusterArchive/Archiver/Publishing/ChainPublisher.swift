@@ -67,7 +67,7 @@ final class ChainPublisher {
     /// Tries to show a problem, or its end, to all nodes. That deposes nobody.
     func report(_ problem: ArchiveFailure?, then next: @escaping () -> Void) {
         if let reported, reported.problem == problem, reported.version == version { return next() }
-        let text = problem.map { "\(context.settings.nodeName), archiving to \(context.settings.place): \($0)" }
+        let text = problem.map(context.settings.describe)
         var write = LogbookWrite()
         write.set(LogbookTag.problem.key, to: text?.packed)
         swap(write) { [self] result in
