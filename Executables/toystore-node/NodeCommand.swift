@@ -57,7 +57,7 @@ struct NodeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let configuration = try DaemonConfiguration.load(
+        var configuration = try DaemonConfiguration.load(
             arguments: arguments, environment: ProcessInfo.processInfo.environment,
             readFile: { path throws(TextFile.Failure) in try TextFile.read(path) })
         if printConfig {
@@ -65,6 +65,7 @@ struct NodeCommand: AsyncParsableCommand {
         } else {
             try configuration.checkSecurityFiles()
             try configuration.checkSentinel()
+            try await configuration.openArchive()
             try await serve(configuration)
         }
     }

@@ -68,6 +68,10 @@ import Testing
         Limit("reap-every", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("feed-history", accepted: ["1s", "365d"], rejected: ["999ms", "366d", "5"]),
         Limit("trust-disk-after", accepted: ["1s", "1d", "never"], rejected: ["999ms", "2d", "5", "off"]),
+        Limit("archive", accepted: ["a", "s3://backups"], rejected: ["", "a\n"]),
+        Limit("archive-every", accepted: ["1s", "1d"], rejected: ["0s", "999ms", "2d", "5"]),
+        Limit("archive-keep", accepted: ["1s", "3650d"], rejected: ["0s", "3651d", "7"]),
+        Limit("archive-key-file", accepted: ["k"], rejected: ["", "a\n"]),
         Limit(
             "read", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),
         Limit("write", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "-1", "majority", ""]),
@@ -119,6 +123,12 @@ import Testing
         #expect(inherited.atomicValueByteLimit == 1 << 20 && inherited.atomicTimeLimit == .seconds(2))
         let own = try load(shared, file: "redis-atomic-value-size: auto\nredis-atomic-time-limit: 9s").server
         #expect(own.atomicValueByteLimit == nil && own.atomicTimeLimit == .seconds(9))
+    }
+
+    @Test(arguments: ["https://me:hidden@localhost/a", "s3://me:hidden@backups/a"])
+    func `a wrong place is rejected without its password`(_ place: String) throws {
+        let message = try #require(refusal(variables: ["TOYSTORE_ARCHIVE": place]))
+        #expect(message.contains("TOYSTORE_ARCHIVE") && !message.contains("hidden"), "\(message)")
     }
 
     @Test(arguments: limits)

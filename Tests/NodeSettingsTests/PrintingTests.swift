@@ -45,6 +45,10 @@ import Testing
                 reap-every: "20s"
                 feed-history: "15m"
                 trust-disk-after: "10s"
+                # archive: none
+                archive-every: "10s"
+                archive-keep: "7d"
+                # archive-key-file: none
                 read: quorum
                 write: quorum
                 hedging: "on"
@@ -113,6 +117,10 @@ import Testing
                 reap-every: "5m"
                 feed-history: "1h"
                 trust-disk-after: never
+                archive: "s3://backups/shop"
+                archive-every: "1m"
+                archive-keep: "1h"
+                archive-key-file: key
                 read: one
                 write: 2
                 hedging: "off"

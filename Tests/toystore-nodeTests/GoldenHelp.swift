@@ -107,6 +107,15 @@ let goldenHelp = """
       --trust-disk-after <duration|never>
                               How long a node that has started waits for a member that is down, before
                               it votes in atomic operations. (default: 10s)
+      --archive <place>       The shared folder or s3://BUCKET/PREFIX in which the cluster keeps its
+                              restore points. (default: none)
+      --archive-every <duration>
+                              The time between two restore points. (default: 10s)
+      --archive-keep <duration>
+                              How far back the archive can restore. (default: 7d)
+      --archive-key-file <file>
+                              The key that encrypts the archive, from toystore secret FILE. (default:
+                              none)
 
     REQUESTS:
       --read <number|quorum|all|one>

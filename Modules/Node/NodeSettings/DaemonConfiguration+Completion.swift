@@ -26,6 +26,7 @@ extension DaemonConfiguration {
         try checkSecurity(given)
         try checkAddress(given)
         try checkPorts(given)
+        do { _ = try server.archive.parsedPlace() } catch { throw given.conflict(error.reason, at: error.key) }
         try check(server.read, of: "read", given)
         try check(server.write, of: "write", given)
     }
@@ -74,6 +75,16 @@ extension DaemonConfiguration {
                 from: secrets, seed: ClusterSecret(), names: [], own: own, oldest: server.oldestTLSVersion)
         } catch {
             throw ConfigurationFailure(origin: origin, problem: .malformed("\(error)"))
+        }
+    }
+
+    /// Reads the keys of the archive before the start, so that a mistake counts as one of the configuration.
+    package mutating func openArchive() async throws(ConfigurationFailure) {
+        let directory = server.directory
+        do {
+            try await server.archive.open(beside: directory)
+        } catch {
+            throw ConfigurationFailure(origin: .flag(error.key), problem: .malformed(error.reason))
         }
     }
 

@@ -150,6 +150,18 @@ extension DaemonConfiguration: Configurable {
                 .word("never", or: .duration(in: .seconds(1) ... .seconds(86_400))),
                 "How long a node that has started waits for a member that is down, before it votes in atomic operations."
             ),
+            Setting(
+                "archive", \.server.archive.place, .place, default: "none",
+                "The shared folder or s3://BUCKET/PREFIX in which the cluster keeps its restore points."),
+            Setting(
+                "archive-every", \.server.archive.interval, .duration(in: .seconds(1) ... .seconds(86_400)),
+                "The time between two restore points."),
+            Setting(
+                "archive-keep", \.server.archive.retention, .duration(in: .seconds(1) ... .seconds(3650 * 86_400)),
+                "How far back the archive can restore."),
+            Setting(
+                "archive-key-file", \.server.archive.keyFile, .path(.file), default: "none",
+                "The key that encrypts the archive, from toystore secret FILE."),
         ]
     }
 

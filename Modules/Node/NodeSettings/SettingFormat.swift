@@ -148,6 +148,11 @@ extension SettingFormat<String> {
             accepts: { (1...4_096).contains($0.utf8.count) && SettingText.isPrintable($0) })
     }
 
+    /// The place of an archive. A URL is checked later, by a message that does not quote its password.
+    static let place: SettingFormat = SettingFormat(
+        valueName: "place", allowed: "a folder or s3://BUCKET/PREFIX", completion: .directory,
+        accepts: { path(.directory).parse($0) != nil })
+
     /// The origin of web pages, as browsers send it.
     public static let origin = SettingFormat(
         valueName: "url", allowed: "http://HOST or https://HOST, with or without :PORT, and without a path",
