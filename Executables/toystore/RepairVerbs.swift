@@ -12,6 +12,7 @@ struct Repair: Verb {
             toystore repair [--now | --pause | --resume] [--check] [<options>]
             toystore repair --lost [<options>]
             toystore repair --accept-loss [--gaps-only] [<options>]
+            toystore repair --archive | --adopt-archive <place> [<options>]
             """,
         discussion:
             "The members compare and repair their copies all the time, so you need not schedule this. REPAIRED counts a key once for each of the member's comparisons that has repaired it, at either side."
@@ -27,11 +28,19 @@ struct Repair: Verb {
     var acceptLoss: Bool = false
     @Flag(help: "With --accept-loss: take nothing back. Tables give up their lost pages, and their earlier states.")
     var gapsOnly: Bool = false
+    @Flag(help: "Copy all data into the archive again, so that later points need none of its damaged files.")
+    var archive: Bool = false
+    @Option(
+        help: ArgumentHelp(
+            "Go on archiving with what this place has, or lacks. Write it as the nodes' --archive does.",
+            valueName: "place"))
+    var adoptArchive: String?
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
         guard acceptLoss || !gapsOnly else { throw CommandFailure(.usage, "--gaps-only needs --accept-loss.") }
+        guard !archive, adoptArchive == nil else { return try await repairArchive(on: console) }
         guard !lost, !acceptLoss else { return try await handleLoss(on: console) }
         guard [now, pause, resume].count(where: { $0 }) <= 1 else {
             throw CommandFailure(.usage, "give only one of --now, --pause and --resume.")
@@ -41,6 +50,14 @@ struct Repair: Verb {
         try cluster.json ? console.write(json: result.json) : console.write(report.text(for: console.screen))
         if check, let problem = report.problem { throw CommandFailure(.no, problem) }
         if let failure = result.failure { throw failure }
+    }
+
+    private func repairArchive(on console: Console) async throws(CommandFailure) {
+        let choices: [Bool] = [now, pause, resume, check, lost, acceptLoss, archive, adoptArchive != nil]
+        guard choices.count(where: { $0 }) == 1 else {
+            throw CommandFailure(.usage, "give --archive or --adopt-archive by itself.")
+        }
+        try await ArchiveRepair(adopting: adoptArchive).run(in: cluster, on: console)
     }
 
     private func handleLoss(on console: Console) async throws(CommandFailure) {

@@ -139,6 +139,7 @@ extension Visit {
         apply(.follow(.listTables, point: 1), .init(.restore, of: .all)),
         apply(.claim(archive: 1, nil), .init(.restore, of: .all)),
         apply(.promote, .init(.commit)),
+        apply(.logbook(.orderBase), .init(.commit)),
         apply(.draft(.lookUp(table: "kept")), .init(accessing: [access(writes: true)])),
         snapshot(of: nil, .init(.backup, of: .all)),
         snapshot(of: "kept", .init(accessing: [access(reads: true)])),

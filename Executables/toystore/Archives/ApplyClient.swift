@@ -5,17 +5,18 @@ import StateMachines
 import TableEngine
 import TableItems
 
-/// Sends the requests of a restore from an archive.
+/// Sends the requests of a restore from an archive, and those for the logbook.
 struct ApplyClient: Sendable {
-    private static let purpose: String = "restore from an archive"
     private static let mismatch: CommandFailure = CommandFailure(
         .cannotServe, "the node's answer does not fit its question. Make sure that it has the release of toystore.")
 
     private let links: MemberLinks
+    private let purpose: String
 
-    init(_ links: MemberLinks) throws(CommandFailure) {
-        try links.require(.snapshots, to: Self.purpose)
+    init(_ links: MemberLinks, to purpose: String = "restore from an archive") throws(CommandFailure) {
+        try links.require(.snapshots, to: purpose)
         self.links = links
+        self.purpose = purpose
     }
 
     /// Returns the first claim that the cluster has got for an archive.
@@ -29,6 +30,11 @@ struct ApplyClient: Sendable {
         return table?.schema.id
     }
 
+    func readLogbook() async throws -> LogbookReport {
+        guard case .logbook(let report) = try await ask(.logbook(.report)) else { throw Self.mismatch }
+        return report
+    }
+
     /// Sends a request once. A failure to reach the node is an answer too.
     func send(_ request: ApplyRequest) async -> ApplyAnswer {
         do {
@@ -39,10 +45,10 @@ struct ApplyClient: Sendable {
     }
 
     /// Repeats a request for a while if the cluster is unavailable, and throws any failure.
-    private func ask(_ request: ApplyRequest) async throws -> ApplyAnswer {
+    func ask(_ request: ApplyRequest) async throws -> ApplyAnswer {
         var pauses = TableClient.pauses[...]
         while true {
-            let answer: ApplyAnswer = try await BulkClient(client: links.contact).attempt(to: Self.purpose) {
+            let answer: ApplyAnswer = try await BulkClient(client: links.contact).attempt(to: purpose) {
                 (_) async throws(ClientFailure) in try await exchange(request)
             }
             guard case .failed(let failure) = answer else { return answer }

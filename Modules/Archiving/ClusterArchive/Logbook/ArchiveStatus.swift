@@ -1,3 +1,4 @@
+import Ring
 import StateMachines
 import TableItems
 
@@ -9,12 +10,31 @@ package struct LogbookReport: Equatable, Sendable {
     package let problem: String?
     /// Whether an operator's order still waits for the archiver.
     package let hasOrder: Bool
+    let candidates: [ArchiverCandidate]
 
     init(_ rows: LogbookRows) throws(ArchiveFailure) {
         status = try rows.records(.status, as: ArchiveStatus.self).first
         problem = try rows.records(.problem, as: String.self).first
         hasOrder = rows[.baseOrder] != nil || rows[.adoptionOrder] != nil
+        candidates = try rows.records(.candidate, as: ArchiverCandidate.self)
     }
+
+    /// Returns whether a member had `--archive` at its last start. The logbook outlasts the setting.
+    package func isInUse(by members: [Member]) -> Bool {
+        candidates.contains { candidate in members.contains { $0.id == candidate.node && $0.bootID == candidate.bootID }
+        }
+    }
+}
+
+extension LogbookReport: ArchiveRecord {
+    package init(fields: inout ByteBuffer) throws(DecodingFailure) {
+        status = try ArchiveStatus?(decoding: &fields)
+        problem = try String?(decoding: &fields)
+        hasOrder = try fields.unpack()
+        candidates = try fields.unpack()
+    }
+
+    package func encode(fields: inout ByteBuffer) { fields.pack(status, problem, hasOrder, candidates) }
 }
 
 /// What the archiver has last put into the bucket. Times are milliseconds since 1970.

@@ -17,7 +17,7 @@ package struct Logbook {
     }
 
     package func report(then next: @escaping ArchiveCompletion<LogbookReport>) {
-        let tags: [LogbookTag] = [.status, .problem, .baseOrder, .adoptionOrder]
+        let tags: [LogbookTag] = [.status, .problem, .baseOrder, .adoptionOrder, .candidate]
         read(tags.map(\.range), then: next) { (rows) throws(ArchiveFailure) in try LogbookReport(rows) }
     }
 

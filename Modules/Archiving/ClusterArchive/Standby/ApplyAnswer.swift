@@ -20,6 +20,7 @@ package enum ApplyAnswer: Equatable, Sendable {
     case names([String])
     case keys(QueryAnswer)
     case merged(BackupResponse)
+    case logbook(LogbookReport)
 
     static func refusal(_ reason: String) -> Self { .failed(ApplyFailure(.refused, reason)) }
 }
@@ -41,6 +42,7 @@ extension ApplyAnswer: Packable {
         case 8: self = try .keys(QueryAnswer(decoding: &buffer))
         case 9: self = try .merged(BackupResponse(decoding: &buffer))
         case 10: self = try .claim(RestoreClaim?(decoding: &buffer))
+        case 11: self = try .logbook(buffer.unpack())
         default: throw .invalid("answer")
         }
     }
@@ -62,6 +64,7 @@ extension ApplyAnswer: Packable {
             buffer.pack(9)
             response.encode(into: &buffer)
         case .claim(let claim): buffer.pack(10, claim)
+        case .logbook(let report): buffer.pack(11, report)
         }
     }
 }

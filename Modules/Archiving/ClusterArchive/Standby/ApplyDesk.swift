@@ -16,18 +16,23 @@ package struct ApplyDesk {
     package typealias Completion = (ApplyAnswer) -> Void
 
     private let port: any ApplyPort
+    private let logbook: Logbook?
 
-    package init(at port: any ApplyPort) {
+    package init(at port: any ApplyPort, logbook: Logbook? = nil) {
         self.port = port
+        self.logbook = logbook
     }
 
     /// Serves a request. It may call `next` before it returns.
     package func serve(_ request: ApplyRequest, then next: @escaping Completion) {
         switch (request, port.ring.role) {
-        case (.draft, .standby), (.claim, .standby):
+        case (.draft, .standby), (.claim, .standby), (.logbook, .standby):
             next(.refusal("the cluster is a standby: run toystore promote first"))
         case (.draft(let draft), _): serve(draft, at: nil, then: next)
         case (.claim(let archive, let wanted), _): claim(wanted, for: archive, then: next)
+        case (.logbook(let request), _):
+            guard let logbook else { return next(LogbookRequest.withoutArchive) }
+            request.serve(in: logbook, of: port.ring.members, then: next)
         case (.readRole, let role): next(.role(role))
         case (.findData, _): DataSearch(port: port, completion: next).run()
         case (.becomeStandby, .promoted): next(.failed(.promoted))

@@ -19,6 +19,7 @@ extension ApplyRequest: Packable {
         case 6: self = .promote
         case 7: self = .findData
         case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
+        case 9: self = try .logbook(buffer.unpack())
         default: throw .invalid("request")
         }
     }
@@ -34,6 +35,7 @@ extension ApplyRequest: Packable {
         case .promote: buffer.pack(6)
         case .findData: buffer.pack(7)
         case .claim(let archive, let claim): buffer.pack(8, archive, claim)
+        case .logbook(let request): buffer.pack(9, request)
         }
     }
 }

@@ -83,4 +83,6 @@ package enum ApplyRequest: Equatable, Sendable {
     case follow(Work, point: Int)
     /// Closes all groups, and then changes the role like `becomeStandby`. The record has to be promoted first.
     case promote
+    /// A request about the archive that the cluster itself keeps.
+    case logbook(LogbookRequest)
 }

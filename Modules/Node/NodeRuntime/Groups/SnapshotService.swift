@@ -10,7 +10,7 @@ import Synchronization
 
 /// Runs the node's `SnapshotDesk` on the last event loop. Any thread may use it.
 final class SnapshotService: Sendable {
-    private final class Ports: Scheduler, GroupPort {
+    final class Ports: Scheduler, GroupPort {
         private let node: LocalNodeService
         private let eventLoop: any EventLoop
 

@@ -65,3 +65,12 @@ final class LocalApplyPort: ApplyPort {
         return { [eventLoop] value in eventLoop.execute { bound.value(value) } }
     }
 }
+
+extension LocalNodeService {
+    func desk(on eventLoop: any EventLoop, pendingMerges: PendingMerges) -> ApplyDesk {
+        let ports = SnapshotService.Ports(to: self, on: eventLoop)
+        return ApplyDesk(
+            at: LocalApplyPort(to: self, on: eventLoop, pendingMerges: pendingMerges),
+            logbook: Logbook(groups: ports, scheduler: ports))
+    }
+}

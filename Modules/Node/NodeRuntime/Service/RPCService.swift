@@ -129,15 +129,14 @@ struct RPCService: Sendable {
         case .draft(let draft):
             try gate.admit(
                 ClientOperation(accessing: [DynamoCall.Access(table: draft.table, writes: true)]), in: client)
-        case .becomeStandby, .promote:
+        case .becomeStandby, .promote, .logbook(.orderBase), .logbook(.orderAdoption):
             try gate.admit(ClientOperation(.commit), in: client)
-        case .readRole, .findData, .readRecord, .swapRecord, .follow, .claim:
+        case .readRole, .findData, .readRecord, .swapRecord, .follow, .claim, .logbook(.report):
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)
         }
-        let port = LocalApplyPort(to: node, on: eventLoop, pendingMerges: pendingMerges)
-        ApplyDesk(at: port).serve(request, then: completion)
+        node.desk(on: eventLoop, pendingMerges: pendingMerges).serve(request, then: completion)
     }
 
     /// Runs an administrator's command about tokens or TLS. Its caller gets no answer if the node stops first.
