@@ -8,12 +8,23 @@ import StateMachines
 struct Status: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Show the members, their data, and transfers.",
-        usage: "toystore status [--wide] [--check] [<options>]")
+        usage: "toystore status [--wide] [--check [--ignore <kind>]] [<options>]")
 
     @Flag(help: "Include IDs, former members and the epoch, however narrow the terminal is.") var wide = false
     @Flag(help: "Exit with 1 unless the cluster is healthy, and say why not.") var check = false
+    @Option(
+        help: ArgumentHelp(
+            "A kind of problem that passes the check, such as archive; may be repeated.", valueName: "kind"))
+    var ignore: [String] = []
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
+
+    func validate() throws {
+        let kinds = HealthProblem.Kind.allCases.map(\.rawValue)
+        guard ignore.allSatisfy({ check && kinds.contains($0) }) else {
+            throw ValidationError("--ignore needs --check, and one of these kinds: \(kinds.joined(separator: ", ")).")
+        }
+    }
 
     func run(on console: Console) async throws(CommandFailure) {
         let json = try await cluster.withClient(on: console, to: "get the cluster's status") {
@@ -28,7 +39,7 @@ struct Status: Verb {
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
-        let problems = status.judgedProblems
+        let problems = status.judgedProblems.filter { !ignore.contains($0.kind) }
         if check, !problems.isEmpty { throw CommandFailure(.no, problems.map(\.message).joined(separator: "\n")) }
     }
 }

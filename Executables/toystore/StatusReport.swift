@@ -30,8 +30,9 @@ struct StatusReport {
             Wording.count(status.partitions, "partition"), Wording.count(status.replicas, "replica"),
         ]
         let epoch = "epoch \(status.epoch): the same at nodes that agree on the members; it grows in uneven steps\n"
+        let archive: String = status.standby?.line ?? status.archive?.lines ?? ""
         return "cluster \(status.cluster): \(parts.compactMap(\.self).joined(separator: ", "))\n"
-            + (isWide ? epoch : "")
+            + (isWide ? epoch : "") + archive
     }
 
     /// The current members, without those that left or were removed.

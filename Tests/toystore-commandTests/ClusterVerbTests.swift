@@ -94,6 +94,33 @@ import Testing
         }
     }
 
+    @Test func `the check passes over an ignored kind, and no other`() async throws {
+        var status = status()
+        status.problems = [HealthProblem(.archive, "the bucket is away")]
+        try await StoringNode.run(json: status.json) { node in
+            #expect(await node.toystore("status", "--check", "--ignore", "archive").complaint == "")
+            #expect(await node.toystore("status", "--check", "--ignore", "standby").status == .no)
+            #expect(await node.toystore("status", "--check", "--ignore", "bucket").status == .usage)
+        }
+    }
+
+    @Test func `status shows the window of an archive, or the lag of a standby`() {
+        var status = status()
+        status.archive = ArchiveSummary()
+        status.archive?.place = "/a"
+        status.archive?.window = ArchiveSummary.Window(milliseconds: 0...9000)
+        status.archive?.lastPoint = ArchiveSummary.Point(number: 3, time: 9500, whole: false, ageSeconds: 4)
+        let lines = """
+            archive: /a, last point current 4 s ago, partial
+            window: 1970-01-01T00:00:00.000Z to 1970-01-01T00:00:09.000Z
+            """
+        #expect(StatusReport(status).text(for: Screen()).contains(lines))
+        status.standby = StandbySummary()
+        status.standby?.lagSeconds = 67
+        status.standby?.followerHeard = false
+        #expect(StatusReport(status).text(for: Screen()).contains("standby: lag 1 m 7 s, no follower is heard\n"))
+    }
+
     @Test func `status shows the zones if a member has one`() {
         var status = status()
         status.members[0].zone = "north"

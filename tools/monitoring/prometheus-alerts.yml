@@ -238,3 +238,29 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot use its changed secret or certificate, and keeps the last good one."
           description: "toystore security has the reason. Correct the file before the node restarts."
+  - name: toystore-archive
+    rules:
+      # A node that is cut off knows only old points, so these rules go by the best node.
+      - alert: ToystoreArchiveHasStopped
+        expr: min by (job) (toystore_archive_overdue) == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The archive of {{ $labels.job }} gets no points."
+          description: "Recent writes cannot be restored. toystore status says why."
+      # Points are partial until the first copy is complete. Raise the time if that takes longer.
+      - alert: ToystoreArchiveStaysPartial
+        expr: max by (job) (toystore_archive_point_whole) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The points of {{ $labels.job }} have been partial for an hour."
+          description: "toystore archive PLACE names what cannot be restored."
+      # Raise the limit if the primary's --archive-every is above three minutes.
+      - alert: ToystoreStandbyFallsBehind
+        expr: min by (job) (toystore_standby_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby {{ $labels.job }} is more than five minutes behind."
+          description: "Look at the output of its follower, and at the status of the primary."

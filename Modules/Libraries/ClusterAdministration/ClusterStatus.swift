@@ -24,6 +24,10 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     public var problems: [HealthProblem]?
     /// The atomic databases and the busiest tables. Absent if there are none, or the node runs 0.5 or earlier.
     package var usage: [DataUsage]?
+    /// Absent unless a member runs with `--archive`, and in a standby.
+    package var archive: ArchiveSummary?
+    /// Absent unless the cluster is a standby.
+    package var standby: StandbySummary?
 
     /// Creates a status from its parts.
     public init(

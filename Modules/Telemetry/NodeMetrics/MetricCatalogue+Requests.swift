@@ -115,7 +115,8 @@ extension MetricCatalogue {
             "toystore_upkeep_failures_total",
             "Rounds of expiry and other upkeep of a database or of the tables that have failed.", of: .failedVisit),
         .counter(
-            "toystore_internal_requests_total", "Reads and writes of the heads and pages of groups.",
+            "toystore_internal_requests_total",
+            "Reads and writes of the heads and pages of groups, and reads for the archive.",
             of: .internalRequest),
         .counter(
             "toystore_lost_peer_connections_total",

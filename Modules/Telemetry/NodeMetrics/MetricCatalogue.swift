@@ -7,7 +7,7 @@ public enum MetricCatalogue {
         ("Atomic databases", databases), ("Tables", tables), ("Connections", connections),
         ("Node and membership", membership), ("Gossip", gossip), ("Hints and transfers", transfers),
         ("Repair", repair), ("Reaping and quarantine", reaping), ("Storage", storage), ("Damage", damage),
-        ("Security", security), ("Process", process),
+        ("Archive and standby", archive), ("Security", security), ("Process", process),
     ]
 
     /// All metrics, in the order of the sections.

@@ -74,6 +74,8 @@ package struct NodeReadings: Sendable {
         package var waitingReads = 0
         /// `nil` if the node has no secret.
         package var security: Security?
+        package var archive: ArchiveSummary?
+        package var standby: StandbySummary?
 
         /// Creates the readings of a node that does nothing.
         package init() {}

@@ -204,6 +204,7 @@ def a_hundred_members_are_shown(page):
     expect(page.get_by_role("heading", level=1)).to_have_text("n42 is down, and n77 is joining")
     assert 0.6 < page.locator("#transfers progress").evaluate("bar => bar.position") < 0.7
     expect(page.locator("#tombstones")).to_contain_text("Waiting forn42")
+    expect(page.locator("#archive")).to_contain_text("Its last point was current 4 s ago.")
     expect(page.locator("#requests .line:not([d=''])")).to_have_count(2)
     page.get_by_label("By token").check()
     expect(page.locator("#ring .flow")).to_have_count(0)

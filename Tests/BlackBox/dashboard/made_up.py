@@ -77,6 +77,9 @@ class Cluster:
             cluster=dict(
                 cluster="shop", epoch=214, partitions=PARTITIONS, replicas=3, self=self.names[0], transfers=transfers,
                 usage=USAGE,
+                archive=dict(
+                    place="s3://backups/shop", window={"from": timestamp(now - 7 * 86_400), "to": timestamp(now - 4)},
+                    lastPoint=dict(whole=True, ageSeconds=4)),
                 problems=[dict(kind="unreachable", message=f"{name} cannot be reached: start or remove it")
                           for name in self.down],
                 members=[self.member(index, name, now) for index, name in enumerate(self.names)]),

@@ -292,3 +292,48 @@ tests:
             exp_annotations:
               summary: n1 cannot use its changed secret or certificate, and keeps the last good one.
               description: toystore security has the reason. Correct the file before the node restarts.
+  - name: stopped points raise an alert after a while, unless a node knows better
+    interval: 1m
+    input_series:
+      - {series: 'toystore_archive_overdue{job="j",instance="n1"}', values: 1x70}
+      - {series: 'toystore_archive_overdue{job="fine",instance="cut-off"}', values: 1x70}
+      - {series: 'toystore_archive_overdue{job="fine",instance="n2"}', values: 0x70}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: ToystoreArchiveHasStopped, exp_alerts: []}
+      - eval_time: 3m
+        alertname: ToystoreArchiveHasStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j}
+            exp_annotations:
+              summary: The archive of j gets no points.
+              description: Recent writes cannot be restored. toystore status says why.
+  - name: partial points raise an alert after a while, unless a node knows better
+    interval: 1m
+    input_series:
+      - {series: 'toystore_archive_point_whole{job="j",instance="n1"}', values: 0x70}
+      - {series: 'toystore_archive_point_whole{job="fine",instance="cut-off"}', values: 0x70}
+      - {series: 'toystore_archive_point_whole{job="fine",instance="n2"}', values: 0x50 1x19}
+    alert_rule_test:
+      - {eval_time: 59m, alertname: ToystoreArchiveStaysPartial, exp_alerts: []}
+      - eval_time: 61m
+        alertname: ToystoreArchiveStaysPartial
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j}
+            exp_annotations:
+              summary: The points of j have been partial for an hour.
+              description: toystore archive PLACE names what cannot be restored.
+  - name: the lag of a standby raises an alert after a while, unless a node knows better
+    interval: 1m
+    input_series:
+      - {series: 'toystore_standby_lag_seconds{job="j",instance="n1"}', values: 0+60x70}
+      - {series: 'toystore_standby_lag_seconds{job="fine",instance="cut-off"}', values: 0+60x70}
+      - {series: 'toystore_standby_lag_seconds{job="fine",instance="n2"}', values: 70x70}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ToystoreStandbyFallsBehind, exp_alerts: []}
+      - eval_time: 12m
+        alertname: ToystoreStandbyFallsBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j}
+            exp_annotations:
+              summary: The standby j is more than five minutes behind.
+              description: Look at the output of its follower, and at the status of the primary.

@@ -10,9 +10,27 @@ export function renderSummary(cluster) {
   document.title = `${sentence} · ${status.cluster}`;
   render(byId("headline"), dot(color), sentence);
   render(byId("identity"), `Cluster ${status.cluster}, as ${cluster.name(status.self)} sees it`);
+  const archive = status.standby ? describeStandby(status.standby) : status.archive && describeArchive(status.archive);
+  byId("archive").hidden = !archive;
+  render(byId("archive"), archive ?? "");
   render(byId("notes"), notes(cluster).map(([color, text]) => html("li", { class: color }, text)));
   render(byId("figures"), figures(cluster).map(([title, value, detail, color]) =>
     html("div", { class: color }, html("dt", {}, title), html("dd", {}, value), html("dd", {}, detail))));
+}
+
+function describeArchive({ place, window: span, lastPoint }) {
+  const subject = place ? `The archive in ${place}` : "The archive";
+  if (!lastPoint) return `${subject} has no known point.`;
+  const extent = span ? `restores ${format.date(span.from)} to ${format.date(span.to)}` : "has no whole point yet";
+  const age = `was current ${format.duration(lastPoint.ageSeconds)} ago`;
+  return `${subject} ${extent}. Its last point ${lastPoint.whole ? age : `is partial, and ${age}`}.`;
+}
+
+function describeStandby({ place, lagSeconds, followerHeard }) {
+  const role = `This cluster is a standby${place ? ` of ${place}` : ""}`;
+  if (followerHeard === undefined) return `${role}. Its progress is not known.`;
+  const lag = lagSeconds === undefined ? "without a whole point yet" : `${format.duration(lagSeconds)} behind`;
+  return `${role}, ${lag}. ${followerHeard ? "A" : "No"} follower is heard.`;
 }
 
 const names = (cluster, condition) => cluster.members.filter(condition).map((member) => member.name);
@@ -28,6 +46,8 @@ const headlines = {
   stuck: "A change of members is stuck",
   reaping: "Reaping has stopped",
   quarantine: "Keys are in a quarantine",
+  archive: "The archive needs attention",
+  standby: "The standby has no follower",
 };
 const color = ({ kind }) => (["split", "quorum", "storage", "damage"].includes(kind) ? "bad" : "warning");
 

@@ -4,7 +4,7 @@ import Coordinator
 /// ``ClientInterface``, it can get further cases.
 package enum RequestInterface: Int, CaseIterable, Sendable {
     case http, rpc, redis, embedded
-    /// The node itself, for the heads and pages of groups. It comes last, because metrics index by the others.
+    /// The node itself, for groups and the archive. It comes last, because metrics index by the others.
     case groups
 
     package static let ofClients: [RequestInterface] = allCases.filter { $0 != .groups }

@@ -61,6 +61,8 @@ final class ControlRunner: @unchecked Sendable {
     private var isTimeDisputed: Bool = false
     /// Whether the store coordinates writes. This is set only after the store was told to.
     var acceptsWrites = false
+    /// What the `ArchiveWatch` has last found.
+    var archiveProblems: [HealthProblem] = []
 
     init(
         machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
@@ -246,6 +248,7 @@ final class ControlRunner: @unchecked Sendable {
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
         statistics.problems? += groups?.upkeep.problems ?? []
+        statistics.problems? += archiveProblems
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

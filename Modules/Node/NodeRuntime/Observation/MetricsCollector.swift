@@ -1,4 +1,5 @@
 import AccessControl
+import ClusterArchive
 import ConnectionAdmission
 import LoadControl
 import NIOCore
@@ -64,6 +65,8 @@ struct MetricsCollector: Sendable {
             service.sizes.refresh()
             runtime.sizes = service.sizes.current
         }
+        runtime.archive = service.archiveWatch.verdict.archive
+        runtime.standby = service.archiveWatch.verdict.standby
         runtime.memoryLimit = storage.memoryLimit
         runtime.consumers = control.queries.consumerCount
         runtime.clients = (clients.count, clients.limit)

@@ -1,3 +1,4 @@
+import ClusterArchive
 import Coordinator
 import Gossip
 import Hashing
@@ -23,6 +24,7 @@ final class LocalNodeService: NodeService, KeyService {
     let backups: BackupService
     let groups: GroupRouter
     let archive: ArchiveDriver?
+    let archiveWatch: ArchiveWatch
     let sizes: SizeCache
     private let security: NodeGuard?
     private let nextShard = Atomic(0)
@@ -49,6 +51,7 @@ final class LocalNodeService: NodeService, KeyService {
         self.shards = shards
         self.control = control
         self.backups = backups
+        archiveWatch = ArchiveWatch(place: archive?.settings.place)
         sizes = SizeCache(groups: groups, tables: groups.tables, meters: control.metrics.tables, on: control.eventLoop)
     }
 
@@ -150,8 +153,10 @@ final class LocalNodeService: NodeService, KeyService {
 
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
         onControlLoop {
-            self.gatherStatistics(StatisticsRequest()) { statistics in
-                self.add(statistics.values.flatMap(\.usage), to: self.status(statistics), completion: completion)
+            self.archiveWatch.refresh(at: self) {
+                self.gatherStatistics(StatisticsRequest()) { statistics in
+                    self.add(statistics.values.flatMap(\.usage), to: self.status(statistics), completion: completion)
+                }
             }
         } stopped: {
             completion($0.status)
@@ -209,6 +214,8 @@ final class LocalNodeService: NodeService, KeyService {
         var status = control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
         // Not a problem, because the check has to pass between the restarts that switch TLS on.
         if let warning = security?.warning { status.notes = [warning] + (status.notes ?? []) }
+        status.archive = archiveWatch.verdict.archive
+        status.standby = archiveWatch.verdict.standby
         return status
     }
 }

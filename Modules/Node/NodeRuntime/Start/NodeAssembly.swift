@@ -96,6 +96,7 @@ struct NodeAssembly {
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             storage.tick()
             backups.tick()
+            service.archiveWatch.tick(at: service)
         }
         MetricsCollector(service: service, clients: port.clients, security: security).start()
         startSecurity(dialer: dialer, control: control, storage: storage)

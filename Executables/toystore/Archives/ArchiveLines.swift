@@ -1,0 +1,27 @@
+import NodeCore
+
+extension ArchiveSummary {
+    /// The lines of `toystore status`.
+    var lines: String {
+        let size = bytes.map { Quantity.bytes(UInt64(clamping: $0)) }
+        let point = lastPoint.map {
+            "last point current \(Quantity.seconds(Double($0.ageSeconds))) ago\($0.whole ? "" : ", partial")"
+        }
+        let parts: [String?] = [place, archiver.map { "by \($0)" }, size, point ?? "no point is known"]
+        return "archive: \(parts.compactMap(\.self).joined(separator: ", "))\n"
+            + (window.map { "window: \($0.from) to \($0.to)\n" } ?? "")
+    }
+}
+
+extension StandbySummary {
+    /// The line of `toystore status`.
+    var line: String {
+        guard let followerHeard else { return "standby: its progress is not known\n" }
+        let lag = lagSeconds.map { "lag \(Quantity.seconds(Double($0)))" }
+        let parts: [String?] = [
+            place.map { "follows \($0)" }, point.map { "point \($0)" }, lag ?? "no whole point yet",
+            followerHeard ? "a follower is heard" : "no follower is heard",
+        ]
+        return "standby: \(parts.compactMap(\.self).joined(separator: ", "))\n"
+    }
+}
