@@ -134,4 +134,13 @@ private final class RecordingPolicy: Sendable {
             #expect(Set(routes.map { $0.replacing("{key}", with: "k") }) == Set(visited))
         }
     }
+
+    @Test func `a node without an archive refuses CreateBackup with the name of the setting`() async throws {
+        try await ServedNode.run(configure: policy.install) { node in
+            let answer = try await node.http(
+                "POST /", fields: "X-Amz-Target: DynamoDB_20120810.CreateBackup\r\n",
+                body: #"{"TableName":"kept","BackupName":"old"}"#)
+            #expect(answer.contains("#UnknownOperationException") && answer.contains("--archive"), "\(answer)")
+        }
+    }
 }

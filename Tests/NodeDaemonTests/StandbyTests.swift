@@ -63,7 +63,10 @@ extension ServedNode {
         let refused: [ClientOperation.Kind] = [
             .get, .put, .delete, .list, .watch, .publish, .subscribe, .backup, .restore,
         ]
-        let served = ["survey", "ListTables", "DescribeTable", "apply readRecord", "apply follow"]
+        let served = [
+            "survey", "ListTables", "ListBackups", "DescribeTable", "DescribeContinuousBackups", "apply readRecord",
+            "apply follow",
+        ]
         try await ServedNode.run(members: 2, configure: { _ in }) { node in
             try await node.advance(to: .standby)
             // The calls of tables over HTTP all have this name.

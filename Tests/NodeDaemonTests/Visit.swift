@@ -175,11 +175,27 @@ extension Visit {
 
     private static let keyed = #""TableName":"kept","Key":{"id":{"S":"k"}}"#
     private static let arn = #""ResourceArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept""#
+    private static let backupARN = #""BackupArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept/backup/1-2""#
     private static let tables: [Visit] = [
         table("ListTables", "", []),
         table("DescribeTable", #""TableName":"kept""#, [access()]),
         table("DeleteTable", #""TableName":"kept""#, [access(writes: true)]),
         table("TagResource", arn + #","Tags":[{"Key":"a","Value":"b"}]"#, [access(writes: true)]),
+        table("DescribeContinuousBackups", #""TableName":"kept""#, [access()]),
+        table(
+            "UpdateContinuousBackups",
+            #""TableName":"kept","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}"#,
+            [access(writes: true)]),
+        table("CreateBackup", #""TableName":"kept","BackupName":"old""#, [access(reads: true, writes: true)]),
+        table("DescribeBackup", backupARN, [access(reads: true)]),
+        table("DeleteBackup", backupARN, [access(reads: true, writes: true)]),
+        table("ListBackups", "", []),
+        table(
+            "RestoreTableFromBackup", #"\#(backupARN),"TargetTableName":"other""#,
+            [access(reads: true), access("other", writes: true)]),
+        table(
+            "RestoreTableToPointInTime", #""SourceTableName":"other","TargetTableName":"kept""#,
+            [access("other", reads: true), access(writes: true)]),
         table("GetItem", keyed, [access(reads: true)]),
         table("Scan", #""TableName":"other""#, [access("other", reads: true)]),
         table("PutItem", #""TableName":"kept","Item":{"id":{"S":"k"}}"#, [access(writes: true)]),

@@ -29,6 +29,11 @@ package struct DynamoAPI: Sendable {
         }
         @Sendable func mayList(_ table: String) -> Bool { context.caller?.mayUse(table: table) ?? true }
         do throws(GateRefusal) {
+            if let backup = call.backupCall, call.request == nil || gate.offersTableBackups {
+                return try perform(backup, with: call.accesses, of: body, in: context, on: eventLoop) {
+                    finish(with: $0)
+                }
+            }
             guard let request = call.request else {
                 try gate.admit(ClientOperation(accessing: call.accesses), in: context)
                 return finish(with: call.reply(to: nil, mayList: mayList))
@@ -50,6 +55,25 @@ package struct DynamoAPI: Sendable {
             }
         } catch {
             finish(with: DynamoReply(error))
+        }
+    }
+
+    private func perform(
+        _ call: TableBackupCall, with accesses: [DynamoCall.Access], of body: ByteBuffer, in context: RequestContext,
+        on eventLoop: any EventLoop, completion: @escaping @Sendable (DynamoReply) -> Void
+    ) throws(GateRefusal) {
+        @Sendable func mayRead(_ table: String) -> Bool {
+            context.caller?.may(ClientOperation(accessing: [DynamoCall.Access(table: table, reads: true)])) ?? true
+        }
+        try gate.perform(call.request, with: accesses, byteCount: body.readableBytes, in: context, on: eventLoop) {
+            switch $0 {
+            case .served(let outcome, let pass):
+                let reply = call.reply(to: outcome, mayRead: mayRead)
+                pass?.finish(reading: reply.body.readableBytes)
+                completion(reply)
+            case .refused(let failure):
+                completion(DynamoReply(refusedByLine: failure))
+            }
         }
     }
 

@@ -12,9 +12,9 @@ package protocol TableService: Sendable {
 
 extension Gate {
     /// What has become of an admitted request for tables.
-    package enum TableVerdict: Sendable {
+    package enum TableVerdict<Outcome: Sendable>: Sendable {
         /// The receiver has to finish the pass with the size of its reply.
-        case served(TableOutcome, WaitingLine.Pass?)
+        case served(Outcome, WaitingLine.Pass?)
         /// Its line has refused it.
         case refused(KeyFailure)
     }
@@ -23,7 +23,8 @@ extension Gate {
     /// must be that of the caller and its connection.
     package func perform(
         _ request: TableRequest, with accesses: [DynamoCall.Access], byteCount: Int, itemCount: Int,
-        in context: RequestContext, on eventLoop: any EventLoop, completion: @escaping @Sendable (TableVerdict) -> Void
+        in context: RequestContext, on eventLoop: any EventLoop,
+        completion: @escaping @Sendable (TableVerdict<TableOutcome>) -> Void
     ) throws(GateRefusal) {
         let operation = ClientOperation(accessing: accesses)
         try admit(operation, in: context)

@@ -23,6 +23,8 @@ package final class Gate: Sendable {
     private let keys: any KeyService
     let groups: (any GroupService)?
     let tables: (any TableService)?
+    /// `nil` at a node without an archive.
+    let tableBackups: (any TableBackupService)?
     /// Counts the commands and calls of which only their interface knows the outcome.
     package let metrics: MetricsRecorder?
     /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
@@ -44,11 +46,12 @@ package final class Gate: Sendable {
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
         groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil,
-        isStandby: @escaping @Sendable () -> Bool = { false }
+        tableBackups: (any TableBackupService)? = nil, isStandby: @escaping @Sendable () -> Bool = { false }
     ) {
         self.isStandby = isStandby
         self.groups = groups
         self.tables = tables
+        self.tableBackups = tableBackups
         self.metrics = metrics
         self.valueCheck = valueCheck
         self.traffic = traffic

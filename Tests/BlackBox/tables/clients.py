@@ -233,6 +233,7 @@ def bad_input_has_no_effect():
         ("", "PutItem", start + b"}} and more"),
         ("", "PutItem", start + b', "text": {"S": "\xff"}}}'),
         ("", "PutItem", start + b', "deep": ' + b'{"L": [' * 20_000 + b"]}" * 20_000 + b"}}"),
+        ("UnknownOperation", "CreateBackup", {"TableName": "things", "BackupName": "without-archive"}),
         ("UnknownOperation", "ExecuteStatement", {"Statement": "INSERT INTO things VALUE {'id': 'bad'}"}),
     ):
         status, reply = post(NODES[1], operation, body)

@@ -13,8 +13,9 @@ final class ArchiveDriver: Sendable {
     let bucket: PlaceBucket
     let settings: ArchiverSettings
     let observer: ArchiverObserver
+    let tableBackups: TableBackupDriver
 
-    init?(_ configuration: ServerConfiguration, name: String, control: ControlRunner) {
+    init?(_ configuration: ServerConfiguration, name: String, control: ControlRunner, groups: GroupRouter) {
         guard let access = configuration.archive.access else { return nil }
         let ring = control.publishedView.withLock { $0.ring.configuration }
         var settings = ArchiverSettings(
@@ -29,6 +30,7 @@ final class ArchiveDriver: Sendable {
         loop = JobLoop(time: { [time = control.storage.time] in time.read() })
         bucket = access.makeBucket(loop)
         observer = ArchiverObserver(settings, observers: control.observers)
+        tableBackups = TableBackupDriver(settings, bucket: bucket, groups: groups, control: control, on: loop)
     }
 
     /// Creates the jobs, which their timers keep alive.
@@ -40,11 +42,15 @@ final class ArchiveDriver: Sendable {
                 ArchiverChoice(in: node.control.publishedView.withLock { $0 })
             } changed: { role in
                 self.observer.note(role)
+                self.tableBackups.note(role)
             }
             election.run()
         }
     }
 
     /// Abandons the work in progress, without waiting for the place. The next archiver goes on from the logbook.
-    func stop() async { await loop.shutDown() }
+    func stop() async {
+        await loop.shutDown()
+        await tableBackups.removeScratch()
+    }
 }

@@ -77,7 +77,7 @@ struct NodeAssembly {
             memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers,
             tableShardCount: configuration.tableShardCount)
         let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
-        let archive = ArchiveDriver(configuration, name: name, control: control)
+        let archive = ArchiveDriver(configuration, name: name, control: control, groups: groups)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
             control: control, backups: backups, groups: groups, archive: archive, security: security)
@@ -152,7 +152,8 @@ struct NodeAssembly {
                 }
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
-            metrics: environment.metrics, isStandby: { control.isStandby.load(ordering: .relaxed) })
+            metrics: environment.metrics, tableBackups: service.archive?.tableBackups,
+            isStandby: { control.isStandby.load(ordering: .relaxed) })
     }
 
     private func openGossipPort(
