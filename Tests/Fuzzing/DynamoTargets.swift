@@ -84,7 +84,13 @@ extension FuzzTarget {
         let test: String = "{'ComparisonOperator':'EQ','AttributeValueList':[{'N':'1'}]}"
         let add: String = "\(key),'UpdateExpression':'ADD n :n','ExpressionAttributeValues':{':n':{'N':'9.9e-3'}}"
         let tags: String = "'ResourceArn':'arn:aws:dynamodb:r:0:table/ttt','Tags':[{'Key':'k','Value':'v'}]"
+        let backup: String = "BackupArn':'arn:aws:dynamodb:r:0:table/ttt/backup/01489602797149-73d8d5bc'"
         let seeds: [String: String] = [
+            "UpdateContinuousBackups": "'PointInTimeRecoverySpecification':{'PointInTimeRecoveryEnabled':true}",
+            "CreateBackup": "'BackupName':'bbb'", "DescribeBackup": "'\(backup)", "DeleteBackup": "'\(backup)",
+            "ListBackups": "'ExclusiveStart\(backup),'TimeRangeLowerBound':1.5e9,'Limit':1,'BackupType':'ALL'",
+            "RestoreTableFromBackup": "'\(backup),'TargetTableName':'uuu'",
+            "RestoreTableToPointInTime": "'SourceTableName':'ttt','TargetTableName':'uuu','RestoreDateTime':1.25",
             "CreateTable": Sample.table + ",'TableName':'uuu'", "UntagResource": tags + ",'TagKeys':['k']",
             "UpdateTable": Sample.table
                 + ",'GlobalSecondaryIndexUpdates':[{'Create':{'IndexName':'jjj',\(Sample.index)}}]",

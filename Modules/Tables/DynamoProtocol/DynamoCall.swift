@@ -89,7 +89,7 @@ package struct DynamoCall: Sendable {
     package var itemCount: Int { translation.itemCount }
     /// What the tables have to do, unless the reply needs nothing of them.
     package var request: TableRequest? { translation.request.map { translation.needsSizes ? .measuring($0) : $0 } }
-    /// What a node with an archive does in place of ``request``. Without either, the call has to be refused.
+    /// What a node with an archive does in place of ``request``. Another node refuses the call if that is `nil`.
     package var backupCall: TableBackupCall? { translation.backupCall }
 
     /// Returns the reply, given the outcome of ``request``. `mayList` selects the tables that the caller may see.

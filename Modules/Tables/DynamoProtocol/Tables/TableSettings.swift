@@ -5,7 +5,7 @@ import TableItems
 /// What a table has besides its schema. Most of it has no effect: tools set it, and expect to read it.
 struct TableSettings: Equatable, Sendable {
     private static let format: Int = 1
-    /// Appends the period and the origin. It is only used if one of them is set, which needs the capability `snapshots`.
+    /// Appends the period and the origin. It is only used if one is set, which needs the capability `snapshots`.
     private static let archiveFormat: Int = 2
 
     var isOnDemand: Bool = false

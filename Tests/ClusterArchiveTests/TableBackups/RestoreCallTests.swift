@@ -1,0 +1,150 @@
+import Causality
+import DynamoProtocol
+import Foundation
+import GroupSnapshots
+import RowGroups
+import StateMachines
+import TableEngine
+import Testing
+
+@testable import ClusterArchive
+
+@Suite struct RestoreCallTests {
+    private let client: BackupClient
+    private let toTime = "RestoreTableToPointInTime"
+    private let names = "'SourceTableName':'orders','TargetTableName':'copy'"
+    private var cluster: ArchivedCluster { client.cluster }
+
+    init() throws { client = try BackupClient() }
+
+    /// Orders a restore that no node runs yet, and returns its backup.
+    @discardableResult
+    private func order() -> String {
+        let arn = client.backUp()
+        client.desk.runsRestores = false
+        client.expect("RestoreTableFromBackup", "\(arn),\(names)", has: "CREATING", "'RestoreInProgress':true")
+        return arn
+    }
+
+    private func isInstallation(_ request: TableRequest) -> Bool {
+        if case .draft(.installOver) = request { true } else { false }
+    }
+
+    @Test func `the latest state has the last write, and an earlier time lacks it`() throws {
+        try cluster.set("3", to: "last", in: "orders")
+        client.expect(toTime, names + ",'UseLatestRestorableTime':true", has: "'ItemCount':4")
+        client.expect(toTime, names, has: "TableAlreadyExists")
+        cluster.run(2)
+        let time = cluster.scheduler.time.wall / 1000
+        try cluster.set("3", to: nil, in: "orders")
+        let other = "'SourceTableName':'orders','TargetTableName':'other','RestoreDateTime':"
+        client.expect(toTime, other + "\(time + 60)", has: "InvalidRestoreTime")
+        client.expect(toTime, other + "\(time - 60)", has: "InvalidRestoreTime")
+        client.expect(toTime, other + "\(time)", has: "'ItemCount':4")
+        client.expect(toTime, "'SourceTableName':'absent','TargetTableName':'none'", has: "SourceTableNotFound")
+    }
+
+    @Test func `overrides apply, and tags, protection and the time to live stay behind`() {
+        let index =
+            "{'IndexName':'values','KeySchema':[{'AttributeName':'v','KeyType':'HASH'}],"
+            + "'Projection':{'ProjectionType':'ALL'}}"
+        let resource = "'ResourceArn':'arn:aws:dynamodb:r:0:table/"
+        client.expect(
+            "UpdateTable",
+            "'AttributeDefinitions':[{'AttributeName':'v','AttributeType':'S'}],'DeletionProtectionEnabled':true,"
+                + "'GlobalSecondaryIndexUpdates':[{'Create':\(index)}]", has: "IndexArn")
+        client.expect("TagResource", resource + "orders','Tags':[{'Key':'a','Value':'b'}]", lacks: "Exception")
+        client.expect("UpdateTimeToLive", "'TimeToLiveSpecification':{'AttributeName':'t','Enabled':true}", has: "true")
+        let billing =
+            "'BillingModeOverride':'PROVISIONED',"
+            + "'ProvisionedThroughputOverride':{'ReadCapacityUnits':7,'WriteCapacityUnits':8}"
+        client.expect(toTime, "\(names),\(billing)", has: "must be specified for index")
+        client.expect(
+            toTime, "\(names),\(billing),'GlobalSecondaryIndexOverride':[]",
+            has: "'ReadCapacityUnits':7", "'DeletionProtectionEnabled':false", lacks: "IndexName")
+        client.expect("ListTagsOfResource", resource + "copy'", has: "[]")
+        client.expect("DescribeTimeToLive", on: "copy", has: "DISABLED")
+        client.expect("DeleteTable", on: "copy", has: "DELETING")
+        client.expect(toTime, "\(names),'GlobalSecondaryIndexOverride':[\(index)]", has: "'IndexStatus':'ACTIVE'")
+        client.expect("Scan", "'IndexName':'values'", on: "copy", has: "'Count':3")
+    }
+
+    @Test func `a placeholder keeps its name and its backup, takes no items, and is not archived`() throws {
+        let arn = order()
+        client.expect("ListTables", has: "'copy'")
+        client.expect("DescribeTable", on: "copy", has: "CREATING", "RestoreSummary")
+        client.expect("PutItem", "'Item':{'p':{'S':'a'}}", on: "copy", has: "ResourceNotFound")
+        client.expect("UpdateTable", "'DeletionProtectionEnabled':true", on: "copy", has: "is being restored")
+        client.expect(toTime, names, has: "TableInUse")
+        client.expect("DeleteBackup", arn, has: "BackupInUse")
+        client.expect(toTime, "'SourceTableName':'orders','TargetTableName':'second'", has: "CREATING")
+        client.expect(toTime, "'SourceTableName':'orders','TargetTableName':'third'", has: "LimitExceeded")
+        #expect(try cluster.restore() == cluster.state)
+        client.expect("DeleteTable", on: "copy", has: "DELETING")
+        client.expect("DeleteBackup", arn, has: "DELETED")
+    }
+
+    @Test func `a deletion just before the installation cancels the restore`() throws {
+        order()
+        client.passes = { request in
+            if isInstallation(request) { try? cluster.drop("copy") }
+            return true
+        }
+        client.desk.runsRestores = true
+        cluster.run(5)
+        client.expect("DescribeTable", on: "copy", has: "ResourceNotFound")
+        #expect(try client.jobs() == [])
+    }
+
+    @Test func `another node takes over, and the late installation of the first changes nothing`() throws {
+        order()
+        var late: TableRequest?
+        client.passes = { request in
+            guard late == nil, isInstallation(request) else { return true }
+            late = request
+            return false
+        }
+        client.desk.runsRestores = true
+        cluster.run(3)
+        client.makeDesk().runsRestores = true
+        cluster.run(3)
+        try cluster.set("3", to: "new", in: "copy")
+        let installation = try #require(late)
+        _ = cluster.groups.tables.perform(installation)
+        client.expect("Scan", on: "copy", has: "'Count':4")
+        #expect(try client.jobs() == [])
+    }
+
+    @Test func `a restore outlasts a short outage of the bucket`() {
+        order()
+        cluster.failBucket { _ in true }
+        client.desk.runsRestores = true
+        cluster.run(4)
+        cluster.heal()
+        cluster.run(5)
+        client.expect("Scan", on: "copy", has: "'Count':3")
+    }
+
+    @Test func `a failed restore shows its reason, and can be ordered again`() throws {
+        let members = "\(client.backUp()),\(names)"
+        cluster.stop()
+        let files = cluster.files
+        for name in cluster.names(in: "data") { cluster.files[name] = nil }
+        client.expect("RestoreTableFromBackup", members, has: "RestoreFailed", "data/")
+        client.expect("DescribeTable", on: "copy", has: "ARCHIVED", "data/", "'RestoreInProgress':false")
+        cluster.run(2)
+        #expect(try client.jobs() == [])
+        cluster.files = files
+        client.expect("RestoreTableFromBackup", members, has: "'ItemCount':3")
+    }
+
+    @Test func `the job of a node that dies before its placeholder runs out`() {
+        let arn = client.backUp()
+        client.passes = { if case .edit = $0 { false } else { true } }
+        client.begin("RestoreTableFromBackup", "\(arn),\(names)") { _ in }
+        cluster.run(3)
+        client.expect("DeleteBackup", arn, has: "BackupInUse")
+        cluster.run(12)
+        client.expect("DeleteBackup", arn, has: "DELETED")
+    }
+}
