@@ -151,7 +151,7 @@ extension SettingFormat<String> {
     /// The place of an archive. A URL is checked later, by a message that does not quote its password.
     static let place: SettingFormat = SettingFormat(
         valueName: "place", allowed: "a folder or s3://BUCKET/PREFIX", completion: .directory,
-        accepts: { path(.directory).parse($0) != nil })
+        accepts: { SettingFormat<String>.path(.directory).parse($0) != nil })
 
     /// The origin of web pages, as browsers send it.
     public static let origin = SettingFormat(

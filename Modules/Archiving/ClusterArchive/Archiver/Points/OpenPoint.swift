@@ -153,7 +153,9 @@ final class OpenPoint {
     }
 
     private func note(_ reason: String, about ids: [PartID]) {
-        trouble = trouble ?? ArchiveFailure(.unavailable, "\(title(of: ids)) cannot be copied: \(reason)")
+        // Any token may read the status, but not the names of all tables.
+        let subject: String = if ids.count == 1, case .table = ids[0] { "a table" } else { title(of: ids) }
+        trouble = trouble ?? ArchiveFailure(.unavailable, "\(subject) cannot be copied: \(reason)")
     }
 
     private func title(of ids: [PartID]) -> String { (ids.count == 1 ? draft[ids[0]]?.title : nil) ?? "the tables" }
