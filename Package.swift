@@ -242,7 +242,8 @@ let package = Package(
             "ClusterArchive",
             [
                 "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
-                "Hashing", "GroupKinds", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring", "RowGroups",
+                "Hashing", "GroupKinds", "NodeCore", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring",
+                "RowGroups",
                 "TableEngine",
             ]),
         // A system call that Swift cannot import.
@@ -406,7 +407,7 @@ let package = Package(
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
-                "TableItems",
+                "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots",
             ]),
         module(
             "NodeSettings", in: "Node",

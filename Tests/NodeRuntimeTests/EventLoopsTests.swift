@@ -12,7 +12,7 @@ import Testing
 @testable import NodeRuntime
 
 /// A client of the table `t` on one event loop of a node.
-private struct LoopClient {
+struct LoopClient {
     let tables: TableRouter
     let eventLoop: any EventLoop
 
