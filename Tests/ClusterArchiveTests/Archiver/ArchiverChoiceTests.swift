@@ -12,14 +12,18 @@ import Testing
 private final class Electorate {
     let cluster: ArchivedCluster
     var unreachable: Int?
-    var members: [Member] = (0..<3).map { (index: UInt64) in
-        Member(
-            id: NodeID(high: 1, low: index), name: "n\(index)", host: "h", port: 1, state: .up,
-            holdings: PartitionSet(partitions: 1), softwareVersion: Member.ownSoftwareVersion, bootID: 1)
-    }
+    var bootIDs: [UInt64] = [1, 1, 1]
     private var archivers: [Int: Archiver] = [:]
 
     init() throws { cluster = try ArchivedCluster() }
+
+    var members: [Member] {
+        bootIDs.enumerated().map { index, bootID in
+            Member(
+                id: NodeID(high: 1, low: UInt64(index)), name: "n\(index)", host: "127.0.0.1", port: 1, state: .up,
+                holdings: .none(of: 8), softwareVersion: Member.ownSoftwareVersion, bootID: bootID)
+        }
+    }
 
     var active: [Int] { archivers.filter { $0.value.role == .active }.keys.sorted() }
 
@@ -69,7 +73,7 @@ private final class Electorate {
         let nodes = try Electorate()
         let queue = nodes.members.map { ArchiverCandidate(node: $0.id, bootID: 1, turn: 1) }
         #expect(nodes.choice(at: 1).role(given: queue) == .passive)
-        nodes.members[0].bootID = 2
+        nodes.bootIDs[0] = 2
         #expect(nodes.choice(at: 1).role(given: queue) == .active)
         #expect(ArchiverChoice(at: nodes.members[1].id, among: []).role(given: queue) == .off)
     }
@@ -87,7 +91,7 @@ private final class Electorate {
         health.receive(.failed(ApplyFailure(.unavailable, "no majority")))
         let old = health.judge(as: .ordinary, with: nodes.members, at: now + 60_000)
         #expect(old.archive?.overdue == true && old.standstill?.kind == "archive", "\(old)")
-        nodes.members[0].bootID = 2
+        nodes.bootIDs[0] = 2
         let ended = health.judge(as: .ordinary, with: nodes.members, at: now + 60_000)
         #expect(ended == ArchiveHealth.Verdict())
     }
