@@ -301,6 +301,7 @@ public final class Simulation {
             ("lost pages", tables != nil, { LossDrill(seed: seed).run() }),
             ("full disks", tables != nil, { DrainDrill(filling: .disks, seed: seed).run() }),
             ("full memory", tables != nil, { DrainDrill(filling: .memory, seed: seed).run() }),
+            ("the standby", tables != nil, { StandbyDrill.run(seed: seed, tracer: tracer) }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),
             ("caches", options.hasCache, { CacheDrill(seed: seed, tracer: tracer).run() }),
             // The seed also chooses the kind of load, so this period has no factor in common with their number.

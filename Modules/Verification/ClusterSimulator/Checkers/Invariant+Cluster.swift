@@ -26,6 +26,7 @@ extension Invariant {
         .tablesAreRestoredWhole, .firstTableFixesShards,
         .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
         .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
+        .standbysHaveOnePoint, .expiryAwaitsPromotion, .standbysTakeOver, .rolesReachAll,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -215,6 +216,14 @@ extension Invariant {
         "fullStoresDrain", "with full disks or full memory, workers take and finish jobs, and deletes work")
     package static let reserveIsKept: Invariant = Invariant(
         "reserveIsKept", "a full store refuses producers, and in the end also workers that keep their results")
+    package static let standbysHaveOnePoint: Invariant = Invariant(
+        "standbysHaveOnePoint", "a standby has exactly the point that it reports, and no late request changes that")
+    package static let expiryAwaitsPromotion: Invariant = Invariant(
+        "expiryAwaitsPromotion", "items and the keys of databases expire after a standby's promotion, and not before")
+    package static let standbysTakeOver: Invariant = Invariant(
+        "standbysTakeOver", "after the faults, a standby catches up, can be promoted, and then serves clients")
+    package static let rolesReachAll: Invariant = Invariant(
+        "rolesReachAll", "each member learns the cluster's role, and a new one has it from its start")
     package static let onlyCachedValuesGo: Invariant = Invariant(
         "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
     package static let cachesMakeRoom: Invariant = Invariant(

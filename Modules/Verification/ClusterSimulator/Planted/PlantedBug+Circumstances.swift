@@ -133,6 +133,10 @@ extension PlantedBug {
         case .rangeOutrunsAMember: .sparseRange
         case .feedIgnoresBoots: .restoredFeed
         case .backupAcceptsMinority, .extractOmitsWholeBatch, .oldBackupIsMerged, .restoreSkipsHolders: .backup
+        case .standbyExpires, .brokenPartIsFollowed: .standby
+        case .promotionPrecedesFirstCopy, .promotionSplitsPoint, .standbyLeavesEntries, .lateFollowerPasses:
+            .interruptedPoint
+        case .lateMergeIsStampedAnew, .reloadOvertakesMerge, .reloadKeepsAbsentKeys: .lateMerge
         case .tokenOutlivesRevocation, .minorityConfirmsLedger, .ledgerIsConfirmedBeforeStored,
             .requirementOverlooksSilentMember, .newNodeAllowsPlaintext, .rotationOverlooksSilentMember,
             .formerMemberStopsAsking, .revokedCallerGoesOn:

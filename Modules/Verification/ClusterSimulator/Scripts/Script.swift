@@ -92,6 +92,12 @@ package enum Script: String, CaseIterable, Sendable {
     case sparseRange
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
+    /// A cluster follows an archive under faults, and is promoted (``StandbyDrill``).
+    case standby
+    /// A follower dies inside a point, and an operator tries a promotion (``StandbyScript``).
+    case interruptedPoint
+    /// A standby's merges land after their point was given up, or their key was reaped (``StandbyScript``).
+    case lateMerge
     /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
     case security
     /// A flood of requests on limited machines (``LoadDrill``).
@@ -119,6 +125,9 @@ package enum Script: String, CaseIterable, Sendable {
     package func run(seed: UInt64) -> Violation? {
         switch self {
         case .backup: BackupDrill(seed: seed).run()
+        case .standby: StandbyDrill.run(seed: seed)
+        case .interruptedPoint: StandbySite.run(seed: seed) { try StandbyScript(site: $0).interruptPoints() }
+        case .lateMerge: StandbySite.run(seed: seed) { try StandbyScript(site: $0).delayMerges() }
         case .sickMember: SickMemberDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
@@ -213,7 +222,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .shardSettings, .earlyExpiry, .cache:
+            .shardSettings, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge:
             break
         }
     }

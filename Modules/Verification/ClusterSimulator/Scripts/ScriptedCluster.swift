@@ -81,6 +81,13 @@ final class ScriptedCluster {
         return requestCount
     }
 
+    /// Begins a listing within a node, which can have options that the encoding lacks.
+    func submit(_ request: RangeRequest, to host: Int) -> Int {
+        requestCount += 1
+        world.deliver(.query(.range(request), number: requestCount), to: world.hosts[host], life: world.life(of: host))
+        return requestCount
+    }
+
     func submit(_ request: GroupRequest, for group: ByteBuffer, to host: Int) -> Int {
         requestCount += 1
         let event: GroupEvent = .requested(request, group: group, client: UInt64(requestCount))

@@ -181,6 +181,9 @@ final class World {
             trace.note(18, at: host, now)
             trace.printer?("\(instant) host \(host.index) < \(event)")
             node.groups?.serve(event, at: instant, into: &effects)
+        case .role(let role):
+            trace.note(19, at: host, now)
+            node.advance(to: role, at: instant, into: &effects)
         case .node(let event):
             trace.note(event, at: host, now)
             lateCopies?.note(event, at: host)

@@ -67,6 +67,8 @@ enum HostEvent {
     indirect case query(KeyQuery, number: Int)
     /// An event of a client of groups arrives.
     indirect case group(GroupEvent)
+    /// A follower or a promotion asks for a later role.
+    case role(ClusterRole)
     /// The node's timer is due, unless it was replaced.
     case timer(version: UInt32)
     /// The node commits to its disk.
