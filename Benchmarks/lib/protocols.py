@@ -1,5 +1,6 @@
 """The protocols of load.py. An object encodes the requests of one connection, and reads their outcomes."""
 
+import os
 import re
 import struct
 from collections.abc import Iterator
@@ -67,6 +68,14 @@ class Redis(Protocol):
         else:
             # Loads read only keys that exist.
             yield self.next_in_order("unknown" if line[:1] == b"-" or line == b"$-1" else "done")
+
+
+class FreshRedis(Redis):
+    """Each write has a new value, so that compression gains nothing from the others."""
+
+    def ask(self, number: int, key: bytes) -> None:
+        self.value = os.urandom(len(self.value))
+        super().ask(number, key)
 
 
 class ReplicatedRedis(Redis):
@@ -212,6 +221,7 @@ class Etcd(Protocol):
 
 PROTOCOLS: dict[str, type[Protocol]] = {
     "redis": Redis,
+    "redis-fresh": FreshRedis,
     "waitaof": ReplicatedRedis,
     "http": HTTP,
     "rpc": RPC,

@@ -29,9 +29,10 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--connections", type=int, default=64)
     parser.add_argument("--fill", action="store_true", help="ask for each item once, and end")
     parser.add_argument("--seconds", type=float, default=2)
+    parser.add_argument("--pause", type=float, default=0, help="seconds between a response and the next request")
     parser.add_argument("--idle", type=float, default=0, help="the share of a core that the idle servers use")
     parser.add_argument("--pids", type=int, nargs="*", default=[], help="the servers; without them, it only counts")
-    parser.set_defaults(depth=1, prefix="", pause=0, login=None)
+    parser.set_defaults(depth=1, prefix="", login=None)
     options = parser.parse_args()
     options.fill |= options.operation in FILLS
     options.keys = options.size // BATCH if options.operation == "BatchWriteItem" else options.size
@@ -60,7 +61,7 @@ def send(load: Load) -> dict[str, float]:
     load.run(PATIENCE)
     if any(each.sent for each in opened) or not load.counts["done"]:
         raise SystemExit(f"requests have had no reply, or none has succeeded: {dict(load.counts)}")
-    return {"done": load.counts["done"], "refused": load.counts["refused"]}
+    return {"done": load.counts["done"], "refused": load.counts["refused"], "longest": max(load.latencies) * 1000}
 
 
 def measure(options: argparse.Namespace) -> dict[str, float]:
