@@ -403,6 +403,8 @@
     case pinMissesWriteOfItsBatch
     /// A comparison of two trees skips the changes that are buffered above a shared subtree.
     case comparisonSkipsBuffers
+    /// The changes since a pin lack the rows that an installed draft has removed.
+    case installedDraftRemovesNothing
     /// The end of a pin frees pages that an earlier pin has.
     case endOfPinIgnoresEarlierPin
     /// The end of a pin frees pages that a later pin has.

@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 
 /// Runs a program on the rows of a group. It may be called several times for one request, and only one call counts, so
@@ -263,7 +264,9 @@ package final class GroupRows {
     package func changes(
         in range: KeyRange, since pin: UInt64, while goesOn: (ByteBuffer, ByteBuffer?) throws(GroupFailure) -> Bool
     ) throws(GroupFailure) -> ByteBuffer? {
-        let pinned = try trees.copies[index(of: pin)].root
+        let copy = try trees.copies[index(of: pin)]
+        let isForgotten = PlantedBug.installedDraftRemovesNothing.isPlanted && copy.record?.state == .replaced
+        let pinned = isForgotten ? Page() : copy.root
         var comparison = TreeComparison(reader: reader, limits: limits)
         return try attempt { () throws(GroupFailure) in
             try comparison.run(in: range, from: pinned, to: root, visit: goesOn)
