@@ -3,16 +3,18 @@ import Coordinator
 import KeyQueries
 import StateMachines
 
-/// Plain keys with one log, their listing and their feed.
-final class IdealKeys {
-    var silentMembers: Int = 0
+/// Plain keys with one log, their listing and their feed, for tests and the simulator.
+package final class IdealKeys {
+    package var silentMembers: Int = 0
     /// Runs before each query.
-    var willAnswer: () -> Void = {}
+    package var willAnswer: () -> Void = {}
     private var objects: [String: Object] = [:]
     private var log: [String] = []
     private var reaped: Int = 0
 
-    func set(_ key: String, to value: String?) {
+    package init() {}
+
+    package func set(_ key: String, to value: String?) {
         log.append(key)
         let dot = Dot(actor: ActorID(node: NodeID(high: 0, low: 1), epoch: 1), counter: UInt64(log.count))
         objects[key] = value.map {
@@ -21,9 +23,9 @@ final class IdealKeys {
     }
 
     /// Makes each feed resync that has not read all of the log.
-    func reap() { reaped = log.count }
+    package func reap() { reaped = log.count }
 
-    func answer(_ query: KeyQuery) -> QueryAnswer {
+    package func answer(_ query: KeyQuery) -> QueryAnswer {
         willAnswer()
         switch query {
         case .range(let request):
