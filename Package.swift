@@ -439,7 +439,7 @@ let package = Package(
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
                 "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
-                "ClusterAdministration",
+                "ClusterAdministration", "GroupSnapshots", "ClusterArchive",
             ]),
         tests(
             "ClusterSimulator",

@@ -44,6 +44,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether those clients use tables and Redis instead, which implies --groups true: true or false.")
     var tables: Bool = false
 
+    @Option(help: "Whether the nodes keep an archive, which implies --tables true: true or false.")
+    var archive: Bool = false
+
     @Option(help: "Whether drills follow in which full nodes expire values early: true or false.")
     var cache: Bool = false
 
@@ -79,9 +82,10 @@ struct WorldArguments: ParsableArguments {
         options.nodes = nodes
         options.isReaping = reaping
         options.isListing = listing
-        options.isAtomic = atomic || groups || tables
-        options.hasGroups = groups || tables
-        options.hasTables = tables
+        options.isAtomic = atomic || groups || tables || archive
+        options.hasGroups = groups || tables || archive
+        options.hasTables = tables || archive
+        options.hasArchive = archive
         options.hasCache = cache
         options.hasFeeds = feeds
         options.partitionDays = partitionDays

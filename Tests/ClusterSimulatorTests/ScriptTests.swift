@@ -14,4 +14,9 @@ import Testing
     func `a member is passed over for a broken link and for a hanging disk too`(seed: UInt64) {
         `a script breaks no rule`(script: .sickMember, seed: seed)
     }
+
+    @Test(arguments: [3, 5, 8, 10] as [UInt64])
+    func `an archive outlasts a takeover, an earlier logbook, random faults and an outage`(seed: UInt64) {
+        `a script breaks no rule`(script: .archive, seed: seed)
+    }
 }

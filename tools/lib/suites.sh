@@ -63,6 +63,7 @@ simulation() {
     soak --runs 10 --atomic true || return
     soak --runs 10 --groups true || return
     soak --runs 10 --tables true || return
+    soak --runs 4 --archive true --seconds 30 || return
     soak --runs 10 --cache true --seconds 5 || return
     blackbox simulation
 }

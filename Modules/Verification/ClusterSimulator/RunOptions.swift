@@ -24,6 +24,8 @@ public struct RunOptions: Sendable {
     package var hasGroups: Bool = false
     /// Whether those clients use tables and databases, in place of bare rows. It counts only with ``hasGroups``.
     package var hasTables: Bool = false
+    /// Whether the nodes keep an archive. It counts only with ``hasTables``.
+    package var hasArchive: Bool = false
     /// Whether the run ends with the drills for early expiry. It counts only together with ``isReaping``.
     package var hasCache: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
@@ -66,6 +68,9 @@ public struct RunOptions: Sendable {
         }
         if hasTables {
             command += " --tables true"
+        }
+        if hasArchive {
+            command += " --archive true"
         }
         if hasCache {
             command += " --cache true"

@@ -37,7 +37,9 @@ extension Simulation {
             // Pages leave too many tombstones for rounds of a few.
             cluster.reaping.roundLimit = max(cluster.reaping.roundLimit, 256)
         }
-        if run.hasFeeds { cluster.drawFeeds(seed: run.seed) }
+        if run.hasFeeds || run.hasArchive { cluster.drawFeeds(seed: run.seed) }
+        // The history has to outlast the making of a point.
+        if run.hasArchive { cluster.feeds.history *= 4 }
         return cluster
     }
 

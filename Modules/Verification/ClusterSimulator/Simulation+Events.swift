@@ -105,6 +105,8 @@ extension Simulation {
             workload.handle(.turn(client: client), in: world)
         case .feedTurn(let turn, let client):
             feeds?.take(turn: turn, of: client)
+        case .queried(let number, let answer) where number >= WorldArchive.firstQuery:
+            archive?.receive(answer, to: number)
         case .queried(let number, let answer):
             try endRun(if: check(answer, to: number))
         case .groupTurn(let client):
@@ -125,9 +127,9 @@ extension Simulation {
         if let atomic { disturb(atomic) }
         supervise()
         if !injector.isResting {
-            try endRun(if: checkRegularly())
+            try endRun(if: checkRegularly() ?? archive?.users.inspector.violation)
             if groups != nil { try endRun(if: KeptStateChecker(world: world).check(GroupClients.names)) }
-            if options.isListing || options.hasFeeds {
+            if options.isListing || options.hasFeeds || options.hasArchive {
                 for host in world.hosts where host.busyUntil <= world.now {
                     host.node?.reader.buildKeyTables(byteLimit: 1)
                 }

@@ -31,6 +31,7 @@ public final class Simulation {
     let feeds: FeedClients?
     let groups: ClusterGroups?
     let tables: ClusterTables?
+    private(set) var archive: WorldArchive?
     /// The members that have left or were removed, according to any node at any time.
     var formerMembers: Set<NodeID> = []
     /// A fingerprint of each key's owners and holders at the last check.
@@ -78,7 +79,7 @@ public final class Simulation {
         case (nil, _): (groups, tables) = (nil, nil)
         case (let atomic?, false):
             (groups, tables) = (ClusterGroups(in: world, beside: atomic, seed: options.seed), nil)
-        case (let atomic?, true): (groups, tables) = (nil, ClusterTables(in: world, beside: atomic, seed: options.seed))
+        case (let atomic?, true): (groups, tables) = (nil, ClusterTables(in: world, beside: atomic, for: options))
         }
         let omissions = options.omissions
         workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
@@ -93,6 +94,7 @@ public final class Simulation {
         sampler = generator.split()
         answers.plainWritesReplace = rules.hasOneRelease
         world.trace.printer = options.tracer
+        if options.hasArchive, let tables { archive = WorldArchive(in: self, beside: tables.users) }
     }
 
     /// Runs until the end, or until a rule is broken.
@@ -124,6 +126,7 @@ public final class Simulation {
         marks.merge(Marks(workload.counts))
         if let atomic { marks.atomic.count(atomic.workload.keys, judgedUntil: atomic.checker.end) }
         if let own = groups?.marks ?? tables?.marks { marks.groups = own }
+        if let archive { marks.archive = archive.marks }
         return RunOutcome(
             options: options, faults: injector.options, violation: violation ?? drill?.violation,
             seconds: Double(world.now) / 1e9,
@@ -170,7 +173,7 @@ public final class Simulation {
     private func runLoadWithFaults() throws(Violation) {
         let clients: [(name: String, areOn: Bool)] = [
             ("atomic operations", options.isAtomic), ("listings", options.isListing), ("feeds", options.hasFeeds),
-            ("groups", groups != nil), ("tables", tables != nil),
+            ("groups", groups != nil), ("tables", tables != nil), ("the archive", archive != nil),
         ]
         furtherChecks = clients.filter(\.areOn).map(\.name)
         workload.start(in: world)
@@ -180,6 +183,7 @@ public final class Simulation {
         feeds?.start(keys: workload.history.keys)
         if let groups { groups.clients.start(in: groups) }
         tables?.users.start()
+        archive?.start()
         injector.begin(in: world)
         if options.isReaping, injector.options[.replay] > 0 { world.lateCopies = LateCopies(seed: ~options.seed) }
         let began = world.now
@@ -193,6 +197,7 @@ public final class Simulation {
     /// Ends all faults, lets the clients go on for some time, stops them, and checks their goodput.
     private func recover() throws(Violation) {
         injector.end(in: world)
+        archive?.users.faults.end()
         world.lateCopies = nil
         // With pages, the slowest stores are overloaded, and each step of a recovery waits a second in their queues.
         if options.hasGroups { world.speedUpSmallCommits() }
@@ -307,7 +312,9 @@ public final class Simulation {
             ("load", isDrawn && seed % 7 == 5, { LoadDrill(seed: seed, tracer: tracer).run() }),
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),
         ]
-        for drill in drills where drill.isDue {
+        // Runs without an archive have all other drills, which would take most of the time.
+        let ofArchive = [(name: "the archive", isDue: true, run: { ArchiveDrill(seed: seed).run() })]
+        for drill in archive == nil ? drills : ofArchive where drill.isDue {
             furtherChecks.append("the drill for \(drill.name)")
             if let violation = drill.run() { return (drill.name, violation) }
         }

@@ -15,7 +15,7 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume, .sickMembersArePassedOver,
-        ] + ofGroups + ofTables + ofCaches
+        ] + ofGroups + ofTables + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
@@ -26,6 +26,10 @@ extension Invariant {
         .tablesAreRestoredWhole, .firstTableFixesShards,
         .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
         .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
+    ]
+    static let ofArchives: [Invariant] = [
+        .pointsAreOfOneInstant, .pointsHaveTheKeys, .archivesVerify, .windowIsKept, .archiveStatusIsTrue,
+        .archivesCatchUp, .archivesLeaveNothing,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -215,6 +219,20 @@ extension Invariant {
         "fullStoresDrain", "with full disks or full memory, workers take and finish jobs, and deletes work")
     package static let reserveIsKept: Invariant = Invariant(
         "reserveIsKept", "a full store refuses producers, and in the end also workers that keep their results")
+    package static let pointsAreOfOneInstant: Invariant = Invariant(
+        "pointsAreOfOneInstant", "the tables and databases of a point or a snapshot are of one instant of its making")
+    package static let pointsHaveTheKeys: Invariant = Invariant(
+        "pointsHaveTheKeys", "a point has each strict write from before it began, and none from after its time")
+    package static let archivesVerify: Invariant = Invariant(
+        "archivesVerify", "at any time the points form one line and have all of their files, and no file changes")
+    package static let windowIsKept: Invariant = Invariant(
+        "windowIsKept", "the window begins with a whole point older than the retention, and named backups stay")
+    package static let archiveStatusIsTrue: Invariant = Invariant(
+        "archiveStatusIsTrue", "the status of an archive names only what is in the bucket, and reports an outage")
+    package static let archivesCatchUp: Invariant = Invariant(
+        "archivesCatchUp", "after the faults a whole point equals the cluster, and then no data is uploaded")
+    package static let archivesLeaveNothing: Invariant = Invariant(
+        "archivesLeaveNothing", "in the end the bucket has only the files of the last point and of named backups")
     package static let onlyCachedValuesGo: Invariant = Invariant(
         "onlyCachedValuesGo", "early expiry neither deletes nor hides a lasting value or a key with a register")
     package static let cachesMakeRoom: Invariant = Invariant(

@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import Hashing
 import Histories
@@ -53,6 +54,12 @@ struct KnownWrites {
             lastRemoval = max(lastRemoval, !write.isBlind ? write.began : write.outcome == .done ? write.ended : .max)
         }
         return key.writes.lastIndex { $0.began > lastRemoval && $0.value != nil && isKnown($0) }
+    }
+
+    /// Returns a known write that a copy with some context has missed.
+    func missedWrite(of key: KeyHistory, in context: CausalContext) -> Int? {
+        let knowledge = key.knowledge(context)
+        return key.writes.firstIndex { isKnown($0) && $0.dot.map(knowledge.contains) == false }
     }
 
     private func isKnown(_ write: Write) -> Bool {

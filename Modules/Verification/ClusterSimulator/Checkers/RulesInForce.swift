@@ -41,6 +41,8 @@ struct RulesInForce {
         return strict.isAtomicRead(of: replicas) && strict.isMajorityWrite(of: replicas)
     }
 
+    private var ofArchive: [Invariant] { run.archive == nil ? [] : Invariant.ofArchives }
+
     /// For each of the main causes because of which the run has not checked some rules to its end, a line that names
     /// them. <doc:RulesAndFaults> has further exceptions of single rules.
     var exceptions: [String] {
@@ -73,8 +75,9 @@ struct RulesInForce {
                 "a clone, a removed running member or a second lost disk", run.atomic?.checker.end ?? .max < .max,
                 [.atomicsAreLinearizable, .votesAreUnique, .ballotsOutliveReaping]
                     + (run.groups == nil ? [] : Invariant.ofGroups)
-                    + (run.tables == nil ? [] : Invariant.ofTables)
+                    + (run.tables == nil ? [] : Invariant.ofTables) + ofArchive
             ),
+            ("lost copies of plain keys", run.archive != nil && !listingsAreComplete, [.pointsHaveTheKeys]),
             ("a damaged store or an earlier release at the end", run.isReapingBlocked, [.tombstonesAreReaped]),
             (
                 "faults that move partitions", !lacks(FaultKind.movingPartitions),

@@ -65,7 +65,7 @@ final class ClusterGroups: GroupCluster {
             let nodes: [Int] = groupNodes
             guard isJudged, nodes == world.running else { return try audit.awaitSweeps() }
             try audit.checkWaiters(at: nodes.suffix(3), givingAt: nodes[nodes.count - 1])
-            try audit.checkPages(repairTime: 60 * FaultInjector.second, stored: stored)
+            try audit.checkPages(repairTime: 60 * FaultInjector.second) { Self.stored(of: $0, in: world) }
             marks.audited = 1
         } catch {
             throw withStory(error)
@@ -79,7 +79,7 @@ final class ClusterGroups: GroupCluster {
     }
 
     /// Returns the head and the pages of a group, from the copies of all nodes.
-    private func stored(of group: ByteBuffer) -> (head: ByteBuffer?, pages: [PageName: ByteBuffer]) {
+    static func stored(of group: ByteBuffer, in world: World) -> (head: ByteBuffer?, pages: [PageName: ByteBuffer]) {
         var objects: [ByteBuffer: Object] = [:]
         for reader in world.hosts.compactMap(\.node?.reader) {
             for entry in reader.page(tokens: 0...UInt64.max, limit: 1 << 20).entries {

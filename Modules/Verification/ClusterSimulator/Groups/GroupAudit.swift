@@ -101,18 +101,7 @@ struct GroupAudit<Cluster: GroupCluster> {
         try clients.checkEnds()
         try awaitSweeps()
         try run(repairTime) { false }
-        for name in GroupClients.names {
-            let (head, pages): (ByteBuffer?, [PageName: ByteBuffer]) = stored(name)
-            guard let census = try? GroupCensus(head: head, load: { pages[$0] }), census.missing.isEmpty else {
-                throw Violation(.headsHaveTheirPages, "the group \(String(buffer: name)) lacks a page in the end")
-            }
-            guard census.present.count == pages.count, census.leaseCount == 0 else {
-                throw Violation(
-                    .groupsLeaveNothing,
-                    "the group \(String(buffer: name)) has \(pages.count - census.present.count) pages too many, and "
-                        + "\(census.leaseCount) sessions, pins and drafts")
-            }
-        }
+        for name in GroupClients.names { try GroupCensus.check(stored(name), of: name) }
     }
 
     /// Runs until the nodes have forgotten the groups.
@@ -128,6 +117,24 @@ struct GroupAudit<Cluster: GroupCluster> {
         try run(10 * second) { clients.requests[number].outcome != nil }
         guard case .done = clients.requests[number].outcome else {
             throw Violation(.goodput, "request \(number) for a group fails after the faults")
+        }
+    }
+}
+
+extension GroupCensus {
+    /// Checks that a group at rest has exactly the pages of its own rows.
+    static func check(_ stored: (head: ByteBuffer?, pages: [PageName: ByteBuffer]), of name: ByteBuffer)
+        throws(Violation)
+    {
+        guard let census = try? GroupCensus(head: stored.head, load: { stored.pages[$0] }), census.missing.isEmpty
+        else {
+            throw Violation(.headsHaveTheirPages, "the group \(String(buffer: name)) lacks a page in the end")
+        }
+        guard census.present.count == stored.pages.count, census.leaseCount == 0 else {
+            throw Violation(
+                .groupsLeaveNothing,
+                "the group \(String(buffer: name)) has \(stored.pages.count - census.present.count) pages too many, "
+                    + "and \(census.leaseCount) sessions, pins and drafts")
         }
     }
 }

@@ -165,6 +165,16 @@ extension PlantedBug {
         case .newerWriterLeavesFence: .lateFence
         case .laterTableChoosesShards, .nodeUsesOwnShardCount: .shardSettings
         case .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion: .loss
+        case .snapshotIsNotConfirmed, .groupIsConfirmedEarly, .absentHeadIsConfirmed, .liveRecordSettlesIntent,
+            .snapshotIgnoresIntents, .pendingIntentIsSettled, .unchangedShardIsSkipped, .earlierIntentIsForgotten:
+            .snapshots
+        case .sliceWinsOverChange, .archivedRemovalIsIgnored, .incompleteBaseCounts, .installedDraftRemovesNothing,
+            .deposedArchiverPublishes, .leftoversGoBeforeSwap, .archiverIgnoresLaterPoints, .statusPrecedesFiles,
+            .failedPointIsTheLast, .archiverFailsSilently, .deletedKeyStaysArchived, .pointLagsBehindFeed,
+            .resyncKeepsBase, .lostPinKeepsBase, .changesUseOtherPins, .backupNamesEarlierPoint, .retentionForgetsBase,
+            .retentionIgnoresBackups, .pointBeforeWindowIsRetired, .partialPointRetiresWhole,
+            .retentionFollowsClockJump, .filesGoBeforeTheirNote:
+            .archive
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:
             .earlyExpiry

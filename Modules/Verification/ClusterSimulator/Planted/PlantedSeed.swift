@@ -103,6 +103,9 @@ extension RunOptions {
             case "--tables":
                 guard let hasTables = Bool(value) else { return nil }
                 self.hasTables = hasTables
+            case "--archive":
+                guard let hasArchive = Bool(value) else { return nil }
+                self.hasArchive = hasArchive
             case "--cache":
                 guard let hasCache = Bool(value) else { return nil }
                 self.hasCache = hasCache

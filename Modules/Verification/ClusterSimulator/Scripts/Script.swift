@@ -110,6 +110,10 @@ package enum Script: String, CaseIterable, Sendable {
     case shardSettings
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
     case loss
+    /// Points fall between the steps of slow transactions (``ArchiveDrill``).
+    case snapshots
+    /// Two archivers meet the mishap that the seed chooses.
+    case archive
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
     case earlyExpiry
     /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
@@ -131,6 +135,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateFence: FenceScript().run()
         case .shardSettings: ShardingScript(seed: seed).run()
         case .loss: LossDrill(seed: seed).run()
+        case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
+        case .archive: ArchiveDrill(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
         default: playInCluster(seed: seed)
@@ -213,7 +219,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .shardSettings, .earlyExpiry, .cache:
+            .shardSettings, .snapshots, .archive, .earlyExpiry, .cache:
             break
         }
     }

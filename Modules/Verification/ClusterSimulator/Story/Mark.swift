@@ -104,6 +104,7 @@ public struct Marks: Equatable, Sendable {
     private var counts = [Int](repeating: 0, count: Mark.allCases.count)
     var atomic = AtomicMarks()
     var groups: GroupMarks = GroupMarks()
+    var archive: ArchiveMarks = ArchiveMarks()
 
     /// Creates counts of zero.
     public init() {}
@@ -128,6 +129,7 @@ public struct Marks: Equatable, Sendable {
         }
         atomic.merge(other.atomic)
         groups.merge(other.groups)
+        archive.merge(other.archive)
     }
 
     mutating func count(_ mark: Mark) {
@@ -177,6 +179,6 @@ extension Marks: CustomStringConvertible {
         let lines = Mark.Group.allCases.flatMap { group in
             [group.rawValue] + Mark.allCases.filter { $0.group == group }.map { "  \($0): \(self[$0])" }
         }
-        return (lines + atomic.lines + groups.lines).joined(separator: "\n")
+        return (lines + atomic.lines + groups.lines + archive.lines).joined(separator: "\n")
     }
 }

@@ -10,11 +10,12 @@ final class ClusterTables {
     private let world: World
     private let groups: WorldGroups
 
-    init(in world: World, beside atomic: AtomicClients, seed: UInt64) {
+    init(in world: World, beside atomic: AtomicClients, for run: RunOptions) {
         self.world = world
         self.atomic = atomic
         groups = WorldGroups(in: world)
-        users = GroupUsers(in: groups, longestPause: 2 * FaultInjector.second, seed: seed)
+        users = GroupUsers(
+            in: groups, longestPause: 2 * FaultInjector.second, hasArchive: run.hasArchive, seed: run.seed)
         groups.host(users.tables.nodes, within: users.limits)
     }
 
@@ -38,8 +39,10 @@ final class ClusterTables {
         try users.awaitOutcomes(running: run)
         isAudited = atomic.checker.end == .max && groups.tableNodes == world.running
         if isAudited { try users.audit(running: run) } else { try users.judge(before: atomic.checker.end) }
+        try simulation.archive?.audit(isWhole: isAudited, running: run)
         users.upkeep.isStopped = true
         let ticks = 2 * (users.limits.leaseTicks + users.limits.sweepTicks)
         try run((users.limits.tick * ticks).nanoseconds + 10 * FaultInjector.second) { false }
+        try simulation.archive?.checkPages(running: run)
     }
 }

@@ -85,7 +85,7 @@ struct TableAudit {
     }
 
     /// Scans three segments in pages, and returns the items in the order of their names.
-    private func scan(_ schema: TableSchema, index: Int?) throws(Violation) -> [Item] {
+    func scan(_ schema: TableSchema, index: Int?) throws(Violation) -> [Item] {
         var items: [Item] = []
         for segment in 0..<3 {
             var request: PageRequest = PageRequest(table: 0, .segment(segment, of: 3))
@@ -126,7 +126,7 @@ struct TableAudit {
         return count
     }
 
-    private func complete(_ request: TableRequest) throws(Violation) -> TableAnswer {
+    func complete(_ request: TableRequest) throws(Violation) -> TableAnswer {
         var outcome: TableOutcome?
         nodes.send(request) { outcome = $0 }
         try run(30 * second) { outcome != nil }

@@ -39,9 +39,24 @@ final class TableClients {
         for _ in 0..<3 + generator.below(4) { scheduleTurn() }
     }
 
+    /// Changes all items of the round in one transaction.
+    func writeAll(_ kind: ModelAction.Kind) {
+        let names = ItemName.places.map { ItemName(round: histories.count - 1, place: $0) }
+        let actions = names.map { ModelAction(name: $0, kind: kind, writer: writes.count, mustExist: nil) }
+        writes.append(SimulatedWrite(actions, naming: .none, reachesFurther: false, at: now))
+        writes.last?.send(to: nodes) { _ in }
+    }
+
     /// Notes that some facts have held together, at an instant from some time until now.
     func note(_ facts: [TableHistory.Fact], in round: Int, since began: Int64) {
         histories[round].events.append(TableHistory.Event(began: began, ended: now, facts: facts))
+    }
+
+    /// Returns the reads and writes of each round, as the replies before some time tell them.
+    func rounds(before end: Int64) throws(Violation) -> [TableHistory] {
+        var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
+        for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
+        return judged
     }
 
     /// Judges the replies before some time.
@@ -49,9 +64,7 @@ final class TableClients {
         if let violation = nodes.violation, end == .max { throw violation }
         if let violation = violation ?? administrator.violation ?? restorer.violation, end == .max { throw violation }
         for workers in forks { try workers.judge(before: end) }
-        var judged: [TableHistory] = histories.map { TableHistory(events: $0.events.filter { $0.ended ?? end < end }) }
-        for write in writes { judged[write.actions[0].name.round].events += try write.events(before: end) }
-        for (round, history) in judged.enumerated() {
+        for (round, history) in try rounds(before: end).enumerated() {
             marks.done += history.events.count { $0.ended != nil }
             marks.unknown += history.events.count { $0.ended == nil && $0.began < end }
             guard !history.isSerializable else { continue }

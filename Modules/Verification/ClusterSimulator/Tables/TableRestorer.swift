@@ -33,6 +33,11 @@ final class TableRestorer {
         keep(pausingUpTo: 2 * longestPause) { $0.count(Self.names[Int($0.generator.below(UInt64(Self.names.count)))]) }
     }
 
+    /// Returns whether some items are all those of one edition.
+    static func isOneEdition(_ items: [Item]) -> Bool {
+        items.count == names.count && Set(items.map { ModelItem($0).writer }).count == 1
+    }
+
     private func keep(pausingUpTo pause: Int64, doing turn: @escaping (TableRestorer) -> Void) {
         nodes.cluster.after(generator.logUniform(pause / 30...pause)) { [unowned self] in
             guard !isStopped else { return }

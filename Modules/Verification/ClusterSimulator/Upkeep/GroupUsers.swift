@@ -16,10 +16,10 @@ final class GroupUsers {
     /// Whether a program may change so few bytes that some data cannot be removed by one.
     let isCramped: Bool
     private let bulkyTable: BulkyTable
-    private let databases: DatabaseClients
+    let databases: DatabaseClients
     private let workloads: [any DatabaseWorkload]
 
-    init(in cluster: any TableCluster, longestPause: Int64, seed: UInt64) {
+    init(in cluster: any TableCluster, longestPause: Int64, hasArchive: Bool = false, seed: UInt64) {
         var generator = SeededGenerator(seed: seed ^ 0x4ed15)
         isCramped = generator.chance(1, in: 3)
         limits.headBytes = 512
@@ -27,8 +27,13 @@ final class GroupUsers {
         limits.leaseTicks = 40
         limits.sweepTicks = 8
         if isCramped { limits.programBytes = (48 + Int(generator.below(48))) << 10 }
+        if hasArchive {
+            limits.archiveLeaseTicks = 80
+            limits.comparisonSteps = 8 << generator.below(6)
+            if generator.chance(1, in: 4) { limits.archivePinBytes = 16 << 10 }
+        }
         tables = TableClients(in: cluster, longestPause: longestPause, seed: seed)
-        upkeep = UpkeepNodes(of: tables.nodes, using: &generator)
+        upkeep = UpkeepNodes(of: tables.nodes, and: hasArchive ? ArchiveUsers.groups : [], using: &generator)
         bulkyTable = BulkyTable(nodes: tables.nodes)
         databases = DatabaseClients(of: tables.nodes, beside: upkeep, seed: generator.next())
         workloads = [

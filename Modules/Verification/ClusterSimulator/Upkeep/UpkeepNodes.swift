@@ -21,9 +21,9 @@ final class UpkeepNodes {
     /// Never iterated.
     private var processes: [Int: Process] = [:]
 
-    init(of nodes: TableNodes, using generator: inout SeededGenerator) {
+    init(of nodes: TableNodes, and others: [ByteBuffer] = [], using generator: inout SeededGenerator) {
         self.nodes = nodes
-        groups = DatabaseStep.groups.prefix(2) + nodes.limits.groups.map(\.name)
+        groups = DatabaseStep.groups.prefix(2) + nodes.limits.groups.map(\.name) + others
         intervals.visit = .nanoseconds(generator.logUniform(1_000_000_000...5_000_000_000))
         intervals.sweep = .seconds(30 << generator.below(4))
         nodes.endVisit = { [unowned self] group, result, node in

@@ -1,0 +1,76 @@
+import ClusterArchive
+import GroupSnapshots
+import RedisCommands
+import StateMachines
+
+/// Runs an `Archiver` and a `SnapshotDesk` in each process of a cluster. All of them share one bucket.
+final class ArchiverNodes {
+    struct Process {
+        let ports: ProcessPorts
+        let archiver: Archiver
+        let desk: SnapshotDesk
+
+        var logbook: Logbook { Logbook(groups: ports, scheduler: ports) }
+    }
+
+    /// The groups of the databases that clients use.
+    static let databases: [ByteBuffer] = Array(DatabaseStep.groups.prefix(4))
+
+    unowned let cluster: any TableCluster
+    unowned let site: any ArchiveSite
+    let store: MemoryBucket.Store = MemoryBucket.Store()
+    var settings: ArchiverSettings = ArchiverSettings(
+        place: "bucket", nodeName: "a node", clusterID: 1, clusterName: World.cluster,
+        databases: ArchiverNodes.databases, databaseRows: LastingRows.ranges)
+    var generator: SeededGenerator
+    var times: PointTimes = PointTimes()
+    /// Returns what becomes of a node's call of the bucket, unless that just succeeds.
+    var fate: (MemoryBucket.Call, _ node: Int) -> MemoryBucket.Fate? = { _, _ in nil }
+    /// A node that is active although it should be passive.
+    var rival: Int?
+    var isStopped: Bool = false
+    /// Never iterated.
+    private var processes: [Int: Process] = [:]
+
+    init(in cluster: any TableCluster, at site: any ArchiveSite, seed: UInt64) {
+        self.cluster = cluster
+        self.site = site
+        generator = SeededGenerator(seed: seed)
+        settings.interval = .seconds(1)
+        settings.retention = .seconds(12)
+        settings.limits = .tiny
+        settings.limits.retirementInterval = .seconds(1)
+    }
+
+    /// Draws one of the processes that may take snapshots.
+    func drawProcess() -> Process? {
+        cluster.tableNodes.filter { site.role(of: $0) != .off }.randomElement(using: &generator).map(process)
+    }
+
+    /// Gives each archiver its role, now and whenever that changes.
+    func followRoles() {
+        for node in cluster.tableNodes {
+            let role = isStopped ? .off : site.role(of: node)
+            process(at: node).archiver.role = role == .passive && node == rival ? .active : role
+        }
+        if !isStopped { cluster.after(FaultInjector.second / 4) { [unowned self] in followRoles() } }
+    }
+
+    private func process(at node: Int) -> Process {
+        if let process = processes[node], process.ports.isAlive { return process }
+        let ports = ProcessPorts(of: node, life: cluster.life(of: node), among: self)
+        let bucket = MemoryBucket(store, scheduler: ProcessPorts(of: node, life: nil, among: self))
+        bucket.pageSize = 8 << generator.below(5)
+        bucket.fate = { [unowned self] call in
+            guard ports.isAlive else { return .fails(after: .seconds(1), effectAfter: nil) }
+            return fate(call, node) ?? .succeeds(after: .nanoseconds(generator.logUniform(100_000...10_000_000)))
+        }
+        let source = SnapshotSource(
+            groups: ports, scheduler: ports, databaseRows: LastingRows.ranges, limits: settings.limits.snapshots)
+        let process = Process(
+            ports: ports, archiver: Archiver(settings, node: ports, bucket: bucket, scheduler: ports),
+            desk: SnapshotDesk(of: source, databases: Self.databases))
+        processes[node] = process
+        return process
+    }
+}
