@@ -69,18 +69,23 @@ struct StandbyClient {
 
     private func read(table name: String, into facts: inout SiteFacts) throws(Violation) {
         guard case .table(let table, _) = try perform(.describe(name, withSizes: false)) else { return }
-        facts.add(table, items: try scan(name, index: nil))
+        facts.add(table, items: try scan(table.schema, index: nil))
         for (place, index) in table.schema.indexes.enumerated() {
-            facts.add(try scan(name, index: place), of: table.schema, index: index)
+            facts.add(try scan(table.schema, index: place), of: table.schema, index: index)
         }
     }
 
-    private func scan(_ table: String, index: Int?) throws(Violation) -> [Item] {
+    private func scan(_ schema: TableSchema, index: Int?) throws(Violation) -> [Item] {
         var request = PageRequest(table: 0, .segment(0, of: 1))
         request.index = index
-        let answer = try perform(.perform(tables: [table]) { [request] _ in [.page(request)] })
+        let plan: TableRequest.Plan = { [request] tables throws(TableError) in
+            // The node may have cached an earlier schema, without this index.
+            guard tables[0].schema == schema else { throw .validation("The schema has changed") }
+            return [.page(request)]
+        }
+        let answer = try perform(.perform(tables: [schema.name], plan))
         guard case .success(.page(let rows, false)) = TableOutcome.success(answer).firstResult else {
-            throw failure("a scan of \(table)", answer)
+            throw failure("a scan of \(schema.name)", answer)
         }
         return rows.map(Item.init(row:))
     }
