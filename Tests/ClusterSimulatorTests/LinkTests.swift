@@ -111,4 +111,13 @@ import WireFormat
         #expect(world.connections.links[world.connections.link(World.pair(1, 0), lane: 0)].state == .closed)
         #expect(world.directory.hostOfPort[second.address.port] == 1)
     }
+
+    @Test(arguments: [false, true])
+    func `a new connection does not wait for the late frames of the one before it`(isAnswer: Bool) {
+        var link = Link()
+        #expect(link.arrive(isAnswer: isAnswer, earliest: 10, lateness: 500) == 510)
+        #expect(link.arrive(isAnswer: isAnswer, earliest: 20, lateness: 0) == 511)
+        link.end(as: .idle)
+        #expect(link.arrive(isAnswer: isAnswer, earliest: 30, lateness: 0) == 30)
+    }
 }

@@ -55,6 +55,7 @@ struct Link {
         self.state = state
         version &+= 1
         held.removeAll()
+        lastArrival = (0, 0)
     }
 }
 
