@@ -91,8 +91,12 @@ struct TableAudit {
             var request: PageRequest = PageRequest(table: 0, .segment(segment, of: 3))
             (request.index, request.limit) = (index, 7)
             repeat {
-                let answer: TableAnswer = try complete(
-                    .perform(tables: [schema.name]) { [request] _ in [.page(request)] })
+                let plan: TableRequest.Plan = { [request] tables throws(TableError) in
+                    // The node may have cached an earlier schema, without this index. It then looks the table up.
+                    guard tables[0].schema == schema else { throw .validation("The schema has changed") }
+                    return [.page(request)]
+                }
+                let answer: TableAnswer = try complete(.perform(tables: [schema.name], plan))
                 guard case .success(.page(let rows, let isCut)) = TableOutcome.success(answer).firstResult else {
                     throw Violation(.goodput, "a scan fails after the faults: \(answer)")
                 }
