@@ -7,8 +7,8 @@ import Testing
 @testable import ClusterArchive
 
 struct ArchiveFormatTests {
-    /// An archive that a separate program has put together from the layout in ClusterArchive.md. The manifest is compressed,
-    /// and the note and its backup end with a field that this release does not know.
+    /// An archive that a separate program has put together from the layout in ClusterArchive.md. The manifest is
+    /// compressed, and the note and its backup end with a field that this release does not know.
     static let golden: [String: String] = [
         "data/000000000001-00000000000000d1":
             "000002616201310201630132b4800e672198a9b50001026162000162006538ee3925cb53be",
