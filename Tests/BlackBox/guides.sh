@@ -12,8 +12,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 cd "$root" || exit 1
 
-documents=(Modules/Guides/{OperatorsGuide,Security,DynamoDB,ApplicationGuide,Concepts,MovingFromRedis}.md README.md
-    Modules/Guides/{HTTP,HTTPRecipes,Redis,RedisRecipes,AtomicRedis,Backups,CommandLine,Settings,Overload,Caches}.md)
+documents=(Modules/Guides/{OperatorsGuide,Security,Backups,DynamoDB,ApplicationGuide,Concepts,MovingFromRedis}.md README.md
+    Modules/Guides/{HTTP,HTTPRecipes,Redis,RedisRecipes,AtomicRedis,Exports,CommandLine,Settings,Overload,Caches}.md)
 options=()
 [[ ${1-} == --transcript ]] && options=("$1") documents=("${2?which document?}")
 
