@@ -89,6 +89,14 @@ import Testing
         }
     }
 
+    @Test func `the adoption of a place that no node has names the setting`() throws {
+        let repair = try ArchiveRepair(adopting: "/mnt/c/")
+        try repair.check(against: [])
+        try repair.check(against: ["/mnt/c", "c"])
+        let failure = #expect(throws: CommandFailure.self) { try repair.check(against: ["my c"]) }
+        #expect(failure?.message.hasPrefix("the nodes run with --archive 'my c'.") == true)
+    }
+
     @Test func `a backup has no other time`() async throws {
         try folder.put(ByteBuffer(), as: "backup/manifest")
         let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])

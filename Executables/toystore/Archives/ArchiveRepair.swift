@@ -1,6 +1,8 @@
 import ArchivePlaces
+import Backup
 import ClusterArchive
 import ProcessOutput
+import Ring
 
 /// Gives the archiver an order, and waits until it has taken it.
 struct ArchiveRepair {
@@ -26,7 +28,7 @@ struct ArchiveRepair {
     func run(in cluster: ConnectionOptions, on console: Console) async throws(CommandFailure) {
         let purpose = "repair the archive"
         let status: ArchiveStatus = try await cluster.withMembers(on: console, to: purpose) {
-            try await order(through: ApplyClient($0, to: purpose), on: console)
+            try await order(through: ApplyClient($0, to: purpose), in: $0.cluster.membership, on: console)
         }
         if let place, status.place != place {
             throw CommandFailure(
@@ -38,7 +40,23 @@ struct ArchiveRepair {
         try console.write(cluster.json ? Outcome(archiver: status.archiver, place: status.place).json : text)
     }
 
-    private func order(through client: ApplyClient, on console: Console) async throws -> ArchiveStatus {
+    /// Throws if no archiver with one of these settings would take the order.
+    func check(against places: [String]) throws(CommandFailure) {
+        guard let place, !places.isEmpty, !places.contains(place) else { return }
+        let settings: String = places.map(PrintedCommand.quoted).joined(separator: " or ")
+        throw CommandFailure(
+            .no,
+            "the nodes run with --archive \(settings). Spell the place in that way, or first restart all nodes with "
+                + "--archive \(PrintedCommand.quoted(place)).")
+    }
+
+    private func order(through client: ApplyClient, in membership: Membership, on console: Console) async throws
+        -> ArchiveStatus
+    {
+        // A damaged logbook names the places only after the order has cleared it.
+        if case .logbook(let report) = await client.send(.logbook(.report)) {
+            try check(against: report.places(of: membership.records))
+        }
         _ = try await client.ask(.logbook(place.map { .orderAdoption(place: $0) } ?? .orderBase))
         let deadline = ContinuousClock.now + Self.patience
         let line = "waiting for the archiver"
@@ -47,6 +65,7 @@ struct ArchiveRepair {
         while true {
             let report = try await client.readLogbook()
             if !report.hasOrder, let status = report.status { return status }
+            try check(against: report.places(of: membership.records))
             guard ContinuousClock.now < deadline else {
                 let reason = report.problem ?? "See toystore status"
                 throw CommandFailure(.cannotServe, "the order is stored, but not carried out yet. \(reason).")

@@ -35,6 +35,15 @@ import Testing
         #expect(try refusal(in: cluster, as: role)?.kind == .wrongKey)
     }
 
+    @Test func `a new key in an empty place is reported with the former place, and can be adopted`() throws {
+        cluster.settings.cipher = MarkingCipher()
+        cluster.settings.place = "/b"
+        cluster.files = [:]
+        #expect(try refusal(in: cluster) == .changedKey(former: "/a", wasEncrypted: false, hasKey: true))
+        try cluster.adopt()
+        try cluster.judge()
+    }
+
     @Test func `another cluster with the same name cannot even adopt the archive`() throws {
         let other = try ArchivedCluster(seed: 2)
         other.files = cluster.files

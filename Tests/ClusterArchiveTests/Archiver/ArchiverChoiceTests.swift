@@ -58,6 +58,17 @@ private final class Electorate {
         try nodes.cluster.judge()
     }
 
+    @Test func `the logbook knows the place with which each member was last started`() throws {
+        let nodes = try Electorate()
+        nodes.start(0)
+        nodes.cluster.settings.place = "/b"
+        nodes.start(1)
+        let report = try nodes.cluster.report()
+        #expect(report.places(of: nodes.members) == ["/a", "/b"])
+        nodes.bootIDs[0] = 2
+        #expect(report.places(of: nodes.members) == ["/b"])
+    }
+
     @Test func `a node that alone cannot use the place gives way for good`() throws {
         let nodes = try Electorate()
         let bucket = nodes.start(0)

@@ -48,9 +48,13 @@ extension ArchiveFailure {
                 + "without them, give all nodes this --archive, and run \(adoption)")
     }
 
-    /// The same failure, with the way to another key.
-    var offeringNewKey: ArchiveFailure {
-        guard kind == .wrongKey else { return self }
-        return ArchiveFailure(kind, "\(self). To change the key, set an empty place, and run \(Self.adoption)")
+    /// It names the former place, because the node's own may be a new and empty one.
+    static func changedKey(former: String, wasEncrypted: Bool, hasKey: Bool) -> ArchiveFailure {
+        let state = !wasEncrypted ? "not encrypted" : hasKey ? "encrypted with another key" : "encrypted"
+        let remedy = wasEncrypted ? "give its key with" : "leave out"
+        return ArchiveFailure(
+            .wrongKey,
+            "what the cluster has archived in \(former) is \(state): \(remedy) --archive-key-file. To begin a new "
+                + "archive instead, give all nodes an empty place, and run \(adoption)")
     }
 }

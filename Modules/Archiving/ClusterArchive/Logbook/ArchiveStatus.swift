@@ -20,9 +20,15 @@ package struct LogbookReport: Equatable, Sendable {
     }
 
     /// Returns whether a member had `--archive` at its last start. The logbook outlasts the setting.
-    package func isInUse(by members: [Member]) -> Bool {
-        candidates.contains { candidate in members.contains { $0.id == candidate.node && $0.bootID == candidate.bootID }
-        }
+    package func isInUse(by members: [Member]) -> Bool { !candidates(among: members).isEmpty }
+
+    /// Returns the different values of that setting.
+    package func places(of members: [Member]) -> [String] {
+        Set(candidates(among: members).compactMap(\.place)).sorted()
+    }
+
+    private func candidates(among members: [Member]) -> [ArchiverCandidate] {
+        candidates.filter { candidate in members.contains { $0.id == candidate.node && $0.bootID == candidate.bootID } }
     }
 }
 

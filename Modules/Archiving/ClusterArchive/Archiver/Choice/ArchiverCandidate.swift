@@ -7,6 +7,8 @@ package struct ArchiverCandidate: ArchiveRecord {
     let bootID: UInt64
     /// Its position in the queue. The lowest is the first.
     let turn: UInt64
+    /// Its setting `--archive`.
+    var place: String?
 
     var key: ByteBuffer {
         var bytes = LogbookTag.candidate.key(of: node.high)
@@ -20,7 +22,8 @@ extension ArchiverCandidate {
         node = try NodeID(high: fields.unpack(), low: fields.unpack())
         bootID = try fields.unpack()
         turn = try fields.unpack()
+        if fields.readableBytes > 0 { place = try String?(decoding: &fields) }
     }
 
-    package func encode(fields: inout ByteBuffer) { fields.pack(node.high, node.low, bootID, turn) }
+    package func encode(fields: inout ByteBuffer) { fields.pack(node.high, node.low, bootID, turn, place) }
 }

@@ -44,7 +44,8 @@ package final class ArchiverElection {
         let current = choice()
         var write = LogbookWrite()
         for former in candidates where current.member(for: former) == nil { write.set(former.key, to: nil) }
-        let last = ArchiverCandidate(node: own.id, bootID: own.bootID, turn: (candidates.map(\.turn).max() ?? 0) &+ 1)
+        let turn = (candidates.map(\.turn).max() ?? 0) &+ 1
+        let last = ArchiverCandidate(node: own.id, bootID: own.bootID, turn: turn, place: context.settings.place)
         write.set(last.key, to: last.packed)
         context.logbook.write(write) { [self] result in
             guard case .success = result else { return decide() }

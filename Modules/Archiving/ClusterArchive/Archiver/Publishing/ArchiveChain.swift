@@ -23,7 +23,7 @@ struct ArchiveChain {
     /// Decodes the logbook's chain, if it has one.
     init?(_ rows: LogbookRows, cipher: (any Cipher)?) throws(ArchiveFailure) {
         guard let stored = try rows.records(.checkpoint, as: ArchiveCheckpoint.self).first else { return nil }
-        codec = try Self.codec(of: stored.label, cipher: cipher)
+        codec = try Self.codec(of: stored, cipher: cipher)
         checkpoint = stored
         if let file = stored.note { note = try ArchiveNote(file, codec: codec) }
         backups = note?.backups ?? []
@@ -125,7 +125,13 @@ struct ArchiveChain {
         note = next
     }
 
-    private static func codec(of label: ArchiveFile, cipher: (any Cipher)?) throws(ArchiveFailure) -> ArchiveCodec {
-        do { return try ArchiveLabel(label).codec(with: cipher) } catch { throw error.offeringNewKey }
+    private static func codec(of stored: ArchiveCheckpoint, cipher: (any Cipher)?) throws(ArchiveFailure)
+        -> ArchiveCodec
+    {
+        let label = try ArchiveLabel(stored.label)
+        guard let codec = try? label.codec(with: cipher) else {
+            throw .changedKey(former: stored.place, wasEncrypted: label.isEncrypted, hasKey: cipher != nil)
+        }
+        return codec
     }
 }
