@@ -97,6 +97,14 @@ import Testing
         #expect(failure?.message.hasPrefix("the nodes run with --archive 'my c'.") == true)
     }
 
+    @Test func `a time long after the last whole point is refused, with the time of that point`() async throws {
+        for _ in 3...7 { try folder.addPoint(edit: { $0.markUnreadable(.keys) }) }
+        let failure = await #expect(throws: CommandFailure.self) {
+            try await search { try await $0.point(for: [.everything], at: .since1970(400_000)) }
+        }
+        #expect(failure?.message.contains("before it, choose 1970-01-01T00:02:00.000Z") == true)
+    }
+
     @Test func `a backup has no other time`() async throws {
         try folder.put(ByteBuffer(), as: "backup/manifest")
         let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])

@@ -115,6 +115,8 @@ import Testing
             window: 1970-01-01T00:00:00.000Z to 1970-01-01T00:00:09.000Z
             """
         #expect(StatusReport(status).text(for: Screen()).contains(lines))
+        status.archive?.window?.gaps = 1
+        #expect(StatusReport(status).text(for: Screen()).contains(lines + ", with gaps"))
         status.standby = StandbySummary()
         status.standby?.lagSeconds = 67
         status.standby?.followerHeard = false

@@ -8,8 +8,9 @@ extension ArchiveSummary {
             "last point current \(Quantity.seconds(Double($0.ageSeconds))) ago\($0.whole ? "" : ", partial")"
         }
         let parts: [String?] = [place, archiver.map { "by \($0)" }, size, point ?? "no point is known"]
+        let gaps: String = (window?.gaps ?? 0) > 0 ? ", with gaps that toystore archive lists" : ""
         return "archive: \(parts.compactMap(\.self).joined(separator: ", "))\n"
-            + (window.map { "window: \($0.from) to \($0.to)\n" } ?? "")
+            + (window.map { "window: \($0.from) to \($0.to)\(gaps)\n" } ?? "")
     }
 }
 

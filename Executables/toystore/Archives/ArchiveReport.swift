@@ -70,8 +70,9 @@ struct ArchiveReport: Encodable {
     let cluster: String
     let encrypted: Bool
     let bytes: Int
-    /// The times at which everything can be restored. Absent until a point is whole.
+    /// The times at which everything can be restored, but for the gaps. Absent until a point is whole.
     let window: Window?
+    let gaps: [Window]
     let points: Int
     let partialPoints: Int
     let lastPoint: LastPoint?
@@ -85,6 +86,7 @@ struct ArchiveReport: Encodable {
         encrypted = label.isEncrypted
         self.bytes = bytes
         window = index.window.map(Window.init)
+        gaps = (index.note?.gaps ?? []).map { Window($0.start...$0.end) }
         points = index.points.count
         partialPoints = index.points.count { !$0.isWhole }
         lastPoint = index.points.last.map { point in
@@ -116,6 +118,7 @@ struct ArchiveReport: Encodable {
             "archive of cluster \(cluster), \(encrypted ? "encrypted" : "not encrypted")",
             "window: " + (window.map { "\($0.from) to \($0.to)" } ?? "none, until the first copy is complete"),
         ]
+        lines += gaps.map { "gap: \($0.from) to \($0.to)" }
         if let last = lastPoint {
             let held = last.heldUntil == last.time ? "" : "still current "
             lines.append("last point: \(last.time), \(held)\(Quantity.seconds(last.ageSeconds)) ago")

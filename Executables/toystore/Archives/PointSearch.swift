@@ -22,6 +22,8 @@ struct PointSearch {
         while chosen.contains(where: { $0.manifest.point != chosen[0].manifest.point }) {
             chosen = try await choose(for: scopes, at: chosen.map(\.manifest.point.time).min())
         }
+        let index = try await archive.index()
+        if let refusal = chosen[0].refusal(of: wanted?.milliseconds(at: now), in: index) { throw refusal }
         let manifest = chosen[0].manifest
         var reason: PointReport.Reason?
         if !shortfalls.isEmpty || wanted == nil && chosen[0].hasOutage(before: now) {

@@ -6,6 +6,8 @@ package struct ArchiveSummary: Hashable, Sendable, Codable {
         package let from: String
         package let to: String
         package let seconds: UInt64
+        /// The number of long times in between that have no whole point.
+        package var gaps: Int = 0
 
         package init(milliseconds: ClosedRange<UInt64>) {
             from = Timestamp(milliseconds: milliseconds.lowerBound).rfc3339

@@ -44,6 +44,15 @@ import Testing
         client.expect(toTime, "'SourceTableName':'absent','TargetTableName':'none'", has: "SourceTableNotFound")
     }
 
+    @Test func `a time in a long outage of the archive is refused`() throws {
+        cluster.stop()
+        try cluster.set("3", to: "unseen", in: "orders")
+        cluster.run(320)
+        let time = cluster.scheduler.time.wall / 1000 - 1
+        cluster.start()
+        client.expect(toTime, names + ",'RestoreDateTime':\(time)", has: "InvalidRestoreTime", "in a gap")
+    }
+
     @Test func `overrides apply, and tags, protection and the time to live stay behind`() {
         let index =
             "{'IndexName':'values','KeySchema':[{'AttributeName':'v','KeyType':'HASH'}],"

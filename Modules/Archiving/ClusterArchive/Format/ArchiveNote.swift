@@ -13,6 +13,8 @@ package struct ArchiveNote: ArchiveRecord {
     /// The ``PointManifest/firstNeededPoint`` of the oldest point.
     package var firstKeptPoint: Int = 1
     package var backups: [NamedBackup] = []
+    /// The gaps between the whole points of the window, in order.
+    package var gaps: [WindowGap] = []
 
     package init(serial: Int, newest: PointName, heldUntil: UInt64) {
         self.serial = serial
@@ -30,6 +32,7 @@ package struct ArchiveNote: ArchiveRecord {
         oldestPoint = try fields.unpack()
         firstKeptPoint = try fields.unpack()
         backups = try fields.unpack()
+        if fields.readableBytes > 0 { gaps = try fields.unpack() }
         let last = newest.number
         guard 1 <= firstKeptPoint, firstKeptPoint <= oldestPoint, oldestPoint <= last,
             backups.allSatisfy({ $0.point <= last })
@@ -37,7 +40,7 @@ package struct ArchiveNote: ArchiveRecord {
     }
 
     package func encode(fields: inout ByteBuffer) {
-        fields.pack(serial, newest, heldUntil, oldestPoint, firstKeptPoint, backups)
+        fields.pack(serial, newest, heldUntil, oldestPoint, firstKeptPoint, backups, gaps)
     }
 
     /// Returns the note's file. Throws rather than make one that readers would refuse.

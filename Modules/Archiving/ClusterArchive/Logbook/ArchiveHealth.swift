@@ -62,6 +62,7 @@ package struct ArchiveHealth: Sendable {
         guard let status else { return summary }
         summary.archiver = status.archiver
         summary.window = status.window.map(ArchiveSummary.Window.init(milliseconds:))
+        summary.window?.gaps = status.gapCount
         summary.bytes = status.storedBytes
         let age = Self.age(of: status.heldUntil, at: time) / 1000
         summary.lastPoint = status.newest.map {

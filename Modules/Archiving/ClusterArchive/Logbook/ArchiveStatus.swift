@@ -66,6 +66,7 @@ package struct ArchiveStatus: ArchiveRecord {
     package internal(set) var copiedBytes: Int = 0
     /// About the size of the manifests and the data files.
     package internal(set) var storedBytes: Int = 0
+    package internal(set) var gapCount: Int = 0
 
     /// The times at which everything can be restored.
     package var window: ClosedRange<UInt64>? { window(of: whole) }
@@ -85,11 +86,12 @@ package struct ArchiveStatus: ArchiveRecord {
         unfinishedBases = try fields.unpack()
         copiedBytes = try fields.unpack()
         storedBytes = try fields.unpack()
+        if fields.readableBytes > 0 { gapCount = try fields.unpack() }
     }
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(place, archiver, newest, heldUntil, overdueAt, oldestTime, whole)
-        fields.pack(partialParts, partialCount, unfinishedBases, copiedBytes, storedBytes)
+        fields.pack(partialParts, partialCount, unfinishedBases, copiedBytes, storedBytes, gapCount)
     }
 
     func window(of span: RestorableSpan?) -> ClosedRange<UInt64>? {

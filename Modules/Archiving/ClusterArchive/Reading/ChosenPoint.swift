@@ -19,7 +19,7 @@ package struct ChosenPoint: Equatable, Sendable {
         case outage
     }
 
-    private static let intervalsOfOutage: Int = 3
+    static let intervalsOfOutage: Int = 3
 
     package let manifest: PointManifest
     /// The wanted parts.
@@ -65,6 +65,16 @@ package struct ChosenPoint: Equatable, Sendable {
     /// Returns whether more than a few intervals lie between ``heldUntil`` and a time.
     package func hasOutage(before time: UInt64) -> Bool {
         max(time, heldUntil) - heldUntil > Self.intervalsOfOutage * manifest.contents.interval
+    }
+
+    /// Says why this point cannot stand for a time, if that lies in a gap before a later point.
+    package func refusal(of time: UInt64?, in index: PointIndex) -> ArchiveFailure? {
+        guard let time, manifest.point != index.points.last,
+            let gap = WindowGap(from: heldUntil, to: time, after: manifest)
+        else { return nil }
+        let texts = [time, gap.start].map { Timestamp(milliseconds: $0).rfc3339 }
+        return ArchiveFailure(
+            .outsideWindow, "\(texts[0]) is in a gap of the archive: for the last state before it, choose \(texts[1])")
     }
 
     private static func find(

@@ -23,7 +23,8 @@ function describeArchive({ place, window: span, lastPoint }) {
   if (!lastPoint) return `${subject} has no known point.`;
   const extent = span ? `restores ${format.date(span.from)} to ${format.date(span.to)}` : "has no whole point yet";
   const age = `was current ${format.duration(lastPoint.ageSeconds)} ago`;
-  return `${subject} ${extent}. Its last point ${lastPoint.whole ? age : `is partial, and ${age}`}.`;
+  const gaps = span?.gaps ? ", with gaps" : "";
+  return `${subject} ${extent}${gaps}. Its last point ${lastPoint.whole ? age : `is partial, and ${age}`}.`;
 }
 
 function describeStandby({ place, lagSeconds, followerHeard }) {

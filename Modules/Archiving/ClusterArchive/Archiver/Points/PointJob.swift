@@ -109,6 +109,12 @@ final class PointJob {
         GroupCopier(of: snapshot, since: origin.pins, into: point).copy(then: copied)
     }
 
+    /// Returns whether the groups were written during a gap, even if they have the same rows again.
+    private func mayHaveMissedStates(after last: PointManifest) -> Bool {
+        origin.pins?.pins != parent.checkpoint.origin.pins?.pins
+            && WindowGap(from: parent.checkpoint.heldUntil, to: startTime, after: last) != nil
+    }
+
     private func finish(with files: [DataFile], at time: UInt64) throws(ArchiveFailure) -> Outcome {
         let manifest = try point.draft.manifest(
             at: time, parentHeldUntil: max(min(parent.checkpoint.heldUntil, time), parent.newest?.time ?? 0),
@@ -118,7 +124,7 @@ final class PointJob {
         var chain = parent
         var storedBytes = point.writer.storedBytes
         chain.checkpoint.origin = origin
-        if let last = parent.manifest, manifest.repeats(last) {
+        if let last = parent.manifest, manifest.repeats(last), !mayHaveMissedStates(after: last) {
             chain.checkpoint.heldUntil = max(startTime, last.point.time)
         } else {
             chain.append(manifest)

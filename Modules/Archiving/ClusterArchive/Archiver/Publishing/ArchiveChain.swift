@@ -14,6 +14,8 @@ struct ArchiveChain {
     private(set) var note: ArchiveNote?
     /// The named backups for the next note.
     private(set) var backups: [NamedBackup] = []
+    /// The gap before the newest point, until a note has it.
+    private var gap: WindowGap?
 
     init(_ label: ArchiveLabel, cipher: (any Cipher)?) throws(ArchiveFailure) {
         codec = try label.codec(with: cipher)
@@ -67,6 +69,9 @@ struct ArchiveChain {
         checkpoint.tables = TableSpan.all(in: next) { id, part in
             RestorableSpan.after(spans[id], isRestorable: part.isRestorable, at: next)
         }
+        if let manifest, let whole = checkpoint.whole, next.point.isWhole {
+            gap = WindowGap(from: whole.last ?? next.contents.parentHeldUntil, to: next.point.time, after: manifest)
+        }
         checkpoint.whole = RestorableSpan.after(checkpoint.whole, isRestorable: next.point.isWhole, at: next)
         checkpoint.heldUntil = next.point.time
         let dropsBase = (manifest?.parts ?? []).contains {
@@ -106,7 +111,7 @@ struct ArchiveChain {
         }
     }
 
-    /// Makes a new note if it would keep other points, or if one is due and would say anything new.
+    /// Makes a new note if it would have other points or gaps, or if one is due and would say anything new.
     mutating func updateNote(from start: WindowStart?, isDue: Bool) throws(ArchiveFailure) {
         guard let newest else { return }
         var next = note ?? ArchiveNote(serial: 0, newest: newest, heldUntil: 0)
@@ -115,6 +120,12 @@ struct ArchiveChain {
             next.oldestPoint = start.point.number
             next.firstKeptPoint = PlantedBug.retentionForgetsBase.isPlanted ? next.oldestPoint : start.firstNeededPoint
             checkpoint.oldestTime = start.point.time
+        }
+        if let new = gap.take() { next.gaps.append(new) }
+        next.gaps.removeAll { $0.end <= checkpoint.oldestTime }
+        if next.gaps.count > WindowGap.limit {
+            next.gaps[0].end = next.gaps[1].end
+            next.gaps.remove(at: 1)
         }
         guard isDue || next != note else { return }
         next.newest = newest

@@ -103,6 +103,7 @@ final class ChainPublisher {
         status.overdueAt = min(chain.checkpoint.heldUntil, context.scheduler.time.wall) + patience.wholeMilliseconds
         status.oldestTime = chain.checkpoint.oldestTime
         status.whole = chain.checkpoint.whole
+        status.gapCount = chain.note?.gaps.count ?? 0
         status.storedBytes = chain.checkpoint.storedBytes
         let parts = chain.manifest?.parts ?? []
         let partial = parts.filter { !$0.isRestorable }

@@ -83,6 +83,9 @@ struct SourceSearch {
     private func take(_ result: Result<ChosenPoint, ArchiveFailure>, at time: UInt64?, in archive: ArchiveReader) {
         switch result {
         case .success(let chosen):
+            if let refusal = chosen.refusal(of: time, in: archive.index) {
+                return take(.failure(refusal), at: time, in: archive)
+            }
             let held = min(time ?? .max, chosen.heldUntil)
             finish(with: chosen.parts.first, at: chosen.manifest.point.number, time: held, in: archive, backup: nil)
         case .failure(let failure) where failure.kind == .outsideWindow:
