@@ -16,8 +16,8 @@ struct ArchiveFormatTests {
             "544f59410100000000000000a12a0d5d8f171198b6001600000000000000a100000000000000c10473686f700009206f6968"
             + "6c1f4c",
         "points/000000000001-5000-whole":
-            "544f59410100000000000000a12a0d5d8f171198b6016fcb63400313fca00ce10e0646396628879db1843925358d9191918d"
-            + "9191894d84818111040c18a1f2179944104a194498d898129398129305e0820c22824c400e00419a684aee562c5c",
+            "544f59410100000000000000a12a0d5d8f171198b601712b60400313fca00ce10e0646056628879db1843925358d91919183"
+            + "9191894d848149908111040c18a12a2e32892014338830b13125263125260bc00519440499801c00d38333908138b661",
         "notes/000000000002":
             "544f59410100000000000000a12a0d5d8f171198b60040020100000000000013880100000000000017700101012300000000"
             + "00000009016200000000000000070174000000000000157c01016c61746572006c61746572bd92294b71c31c95",
@@ -62,6 +62,20 @@ struct ArchiveFormatTests {
             at: 5000, parentHeldUntil: 0, interval: .seconds(10), minimumWeight: 1, files: [file], codec: sample.codec)
         // Another build of zlib may compress in another way.
         #expect(try content(of: manifest.file) == content(of: sample.choose().manifest.file))
+    }
+
+    @Test func aBaseMayEndBeforeItsChanges() throws {
+        #expect(try PartBase(packed: ByteBuffer(bytes: [6, 1, 1, 0, 0, 0, 0])) == PartBase(at: 1))
+    }
+
+    @Test func eachBaseCountsItsOwnChanges() throws {
+        let archive = try SampleArchive()
+        try archive.addBases()
+        try archive.addChanges()
+        try archive.addChanges()
+        try archive.addBases()
+        let counts: [Int?] = archive.manifests.map { $0[.keys]?.base?.changeCount }
+        #expect(counts == [0, 1, 2, 0])
     }
 
     @Test func everyTruncationAndEveryChangedByteIsCalledDamage() throws {

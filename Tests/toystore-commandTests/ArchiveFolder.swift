@@ -20,9 +20,10 @@ final class ArchiveFolder {
 
     deinit { try? FileManager.default.removeItem(atPath: path) }
 
-    /// Adds a point at which some plain keys have changed. The first has the empty tables `orders` and `users`.
+    /// Adds a point at which some keys have changed. The first has the empty tables `orders` and `users`.
     func addPoint(
-        _ keys: KeyValuePairs<String, String?> = [:], expiry: UInt64 = 0, edit: (inout PointDraft) -> Void = { _ in }
+        _ keys: KeyValuePairs<String, String?> = [:], of part: PartID = .keys, expiry: UInt64 = 0,
+        edit: (inout PointDraft) -> Void = { _ in }
     ) throws {
         var draft = PointDraft(after: parent)
         let parts: [(PartID, String)] = [(.tokens, ""), (.keys, ""), (.table(1), "orders"), (.table(2), "users")]
@@ -37,7 +38,7 @@ final class ArchiveFolder {
         let bucket = MemoryBucket(scheduler: scheduler)
         let writer = PointWriter(
             point: draft.number, bucket: bucket, codec: codec, scheduler: scheduler, limits: ArchiveFileLimits())
-        try scheduler.result { writer.add(rows, as: parent == nil ? .slice : .changes, of: .keys, then: $0) }.get()
+        try scheduler.result { writer.add(rows, as: parent == nil ? .slice : .changes, of: part, then: $0) }.get()
         let manifest = try draft.manifest(
             at: UInt64(draft.number) * 60_000, parentHeldUntil: 0, interval: .seconds(60), minimumWeight: 0,
             files: scheduler.result(of: writer.finish).get(), codec: codec)

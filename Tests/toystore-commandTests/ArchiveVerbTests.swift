@@ -105,6 +105,19 @@ import Testing
         #expect(failure?.message.contains("before it, choose 1970-01-01T00:02:00.000Z") == true)
     }
 
+    @Test func `a database with an empty base is listed with its changes`() async throws {
+        try folder.addPoint(edit: { draft in
+            for number in 0..<3 {
+                draft.define(.database(number))
+                draft.advanceBase(of: .database(number), to: nil)
+            }
+        })
+        try folder.addPoint(["a": "1", "b": "2"], of: .database(1))
+        let text = await toystoreProgram(["archive", folder.path]).text
+        #expect(text.contains(#/atomic database 1 .* [1-9][0-9]* B +0 +2\n/#), "\(text)")
+        #expect(text.contains("2 empty databases"), "\(text)")
+    }
+
     @Test func `a backup has no other time`() async throws {
         try folder.put(ByteBuffer(), as: "backup/manifest")
         let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])

@@ -11,8 +11,8 @@ struct Archive: Verb {
             It needs no cluster, and changes nothing. For S3, it reads AWS_ENDPOINT_URL_S3, AWS_REGION and the usual \
             variables or file with the keys.
 
-            Each part has a full copy, its base, and the changes since. The rows and the size of a part are those of \
-            its base. toystore restore brings the data back.
+            Each part has a full copy, its base, and the changes since. Its size is that of both. A key counts as \
+            a change at each point at which it was written or deleted. toystore restore brings the data back.
             """)
 
     @Argument(help: "The folder, or s3://BUCKET/PREFIX, that the nodes have as --archive.", completion: .directory)

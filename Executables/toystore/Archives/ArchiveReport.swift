@@ -37,6 +37,9 @@ struct ArchiveReport: Encodable {
         /// The rows of its last full copy, and their size in the archive.
         let baseRows: Int?
         let baseBytes: Int?
+        /// The same for the writes and deletes since.
+        let changes: Int?
+        let changeBytes: Int?
 
         static func all(of manifest: PointManifest, in index: PointIndex) -> [Part] {
             manifest.parts.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { Part($0, in: index) }
@@ -57,6 +60,8 @@ struct ArchiveReport: Encodable {
             window = index.window(of: part).map(Window.init)
             baseRows = part.base?.rowCount
             baseBytes = part.base?.storedBytes
+            changes = part.base?.changeCount
+            changeBytes = part.base?.changeBytes
         }
     }
 
@@ -129,16 +134,20 @@ struct ArchiveReport: Encodable {
     }
 
     private var contents: Table {
-        // Such a database may have got keys since its full copy.
-        let empty = parts.filter { $0.database != nil && $0.baseRows == 0 && $0.state == .restorable }.map(\.name)
-        var table = Table(columns: [.left, .left, .left, .right, .right])
-        table.add(header: ["PART", "STATE", "FROM", "BASE ROWS", "BASE SIZE"])
-        for part in parts where !empty.contains(part.name) {
-            let rows: String = part.baseRows.map { Quantity.count(UInt64($0)) } ?? "-"
-            let size: String = part.baseBytes.map { Quantity.bytes(UInt64($0)) } ?? "-"
-            table.add([part.name, part.state.rawValue, part.window?.from ?? "-", rows, size])
+        func isFolded(_ part: Part) -> Bool {
+            part.database != nil && part.baseRows == 0 && part.changes == 0 && part.state == .restorable
         }
-        if !empty.isEmpty { table.add([Wording.count(empty.count, "atomic database"), "restorable", "", "0", "0 B"]) }
+        func cell(_ count: Int?) -> String { count.map { Quantity.count(UInt64($0)) } ?? "-" }
+        var table = Table(columns: [.left, .left, .left, .right, .right, .right])
+        table.add(header: ["PART", "STATE", "FROM", "SIZE", "BASE ROWS", "CHANGES"])
+        for part in parts where !isFolded(part) {
+            let bytes: Int? = part.baseBytes.map { $0 + (part.changeBytes ?? 0) }
+            let size: String = bytes.map { Quantity.bytes(UInt64($0)) } ?? "-"
+            let from: String = part.window?.from ?? "-"
+            table.add([part.name, part.state.rawValue, from, size, cell(part.baseRows), cell(part.changes)])
+        }
+        let empty = parts.count(where: isFolded)
+        if empty > 0 { table.add([Wording.count(empty, "empty database"), "restorable", "", "0 B", "0", "0"]) }
         return table
     }
 }

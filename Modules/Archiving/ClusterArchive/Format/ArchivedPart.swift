@@ -50,6 +50,9 @@ package struct PartBase: ArchiveRecord {
     package internal(set) var storedBytes: Int = 0
     /// Where the archiver goes on, in its own terms; `nil` at first and at the end.
     package var cursor: ByteBuffer?
+    /// The rows and removals that overlay it so far, and their size in the bucket. A key counts with each change.
+    package internal(set) var changeCount: Int = 0
+    package internal(set) var changeBytes: Int = 0
 
     init(at point: Int) {
         firstPoint = point
@@ -63,14 +66,23 @@ package struct PartBase: ArchiveRecord {
         rowBytes = try fields.unpack()
         storedBytes = try fields.unpack()
         cursor = try fields.unpack()
+        if fields.readableBytes > 0 {
+            changeCount = try fields.unpack()
+            changeBytes = try fields.unpack()
+        }
         guard 1 <= firstPoint, firstPoint <= lastPoint else { throw .invalid("range of a base") }
     }
 
     package func encode(fields: inout ByteBuffer) {
-        fields.pack(firstPoint, lastPoint, rowCount, rowBytes, storedBytes, cursor)
+        fields.pack(firstPoint, lastPoint, rowCount, rowBytes, storedBytes, cursor, changeCount, changeBytes)
     }
 
     var points: ClosedRange<Int> { firstPoint...lastPoint }
+
+    mutating func count(changes block: BlockEntry) {
+        changeCount += block.rowCount
+        changeBytes += block.storedBytes
+    }
 }
 
 /// What a manifest says about a part.

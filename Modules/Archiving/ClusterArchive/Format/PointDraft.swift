@@ -83,8 +83,8 @@ package struct PointDraft: Sendable {
         contents.isCatalogueUnreadable = isCatalogueUnreadable
         contents.files = files.compactMap { $0.keeping { parts[$0.part]?.isReadable == true } }
         let blocks = contents.files.flatMap(\.blocks)
-        let slices = Dictionary(grouping: blocks.filter { $0.kind == .slice }, by: \.part)
-        contents.parts = parts.values.sorted { $0.id < $1.id }.map { finished($0, slices: slices[$0.id] ?? []) }
+        let byPart = Dictionary(grouping: blocks, by: \.part)
+        contents.parts = parts.values.sorted { $0.id < $1.id }.map { finished($0, blocks: byPart[$0.id] ?? []) }
         contents.roundTime = time
         if let parent, !beginsRound {
             let changes = blocks.reduce(0) { $0 + ($1.kind == .changes ? $1.storedBytes : 0) }
@@ -98,15 +98,19 @@ package struct PointDraft: Sendable {
         return try PointManifest(codec.file(point.fileName, with: contents.packed), codec: codec)
     }
 
-    private func finished(_ draft: ArchivedPart, slices: [BlockEntry]) -> ArchivedPart {
+    private func finished(_ draft: ArchivedPart, blocks: [BlockEntry]) -> ArchivedPart {
         var part = draft
         guard part.isReadable else {
             part.nextBase = part.nextBase?.firstPoint == number ? PartBase(at: number) : parent?[part.id]?.nextBase
             return part
         }
+        for block in blocks where block.kind == .changes {
+            part.base?.count(changes: block)
+            part.nextBase?.count(changes: block)
+        }
         if var base = part.nextBase {
             base.lastPoint = number
-            for slice in slices {
+            for slice in blocks where slice.kind == .slice {
                 base.rowCount += slice.rowCount
                 base.rowBytes += slice.rowBytes
                 base.storedBytes += slice.storedBytes
