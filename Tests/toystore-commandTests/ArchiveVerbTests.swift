@@ -118,6 +118,19 @@ import Testing
         #expect(text.contains("2 empty databases"), "\(text)")
     }
 
+    @Test func `a verification calls no lost part restorable, and names the repair`() async throws {
+        try folder.removeData(of: 2)
+        let lost = await toystoreProgram(["archive", folder.path, "--verify"])
+        #expect(lost.text.contains(#/plain keys +lost /#) && lost.text.contains(#/orders +restorable /#))
+        #expect(lost.complaint.contains("Run toystore repair --archive"))
+        try folder.addPoint(edit: { draft in
+            draft.markBroken(.keys)
+            draft.advanceBase(of: .keys, to: nil)
+        })
+        let repaired = await toystoreProgram(["archive", folder.path, "--verify"])
+        #expect(repaired.text.contains(#/plain keys +damaged /#) && repaired.complaint.contains("not its last point"))
+    }
+
     @Test func `a backup has no other time`() async throws {
         try folder.put(ByteBuffer(), as: "backup/manifest")
         let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])

@@ -37,19 +37,20 @@ struct Archive: Verb {
             let now = archive.loop.time.wall
             let bytes: Int = try await archive.run { $0.measure(then: $1) }
             var report = ArchiveReport(archive.label, index, bytes: bytes, now: now)
+            let findings: ArchiveVerdict? = if verifies { try await verdict(of: archive, on: console) } else { nil }
+            report.verification = findings.map { VerdictReport($0, index) }
             if let newest = index.points.last {
                 do {
                     let manifest: PointManifest = try await archive.run { $0.manifest(of: newest.number, then: $1) }
-                    report.parts = ArchiveReport.Part.all(of: manifest, in: index)
-                } catch let failure as ArchiveFailure where verifies && [.damaged, .foreign].contains(failure.kind) {
-                    // The verdict names it.
+                    report.parts = ArchiveReport.Part.all(of: manifest, in: index, losses: findings?.losses ?? [])
+                } catch let failure as ArchiveFailure where verifies && failure.kind != .unavailable {
+                    // The verdict names it, or the point was retired meanwhile.
                 }
             }
-            if verifies { report.verification = VerdictReport(try await verdict(of: archive, on: console), index) }
             return report
         }
         try console.write(asJSON ? report.json : report.text(for: console.screen))
-        guard report.verification?.sound != false else { throw CommandFailure(.no, "the archive is damaged.") }
+        if let failure = report.failure { throw failure }
     }
 
     private static func verdict(of archive: OpenArchive, on console: Console) async throws -> ArchiveVerdict {

@@ -27,12 +27,14 @@ struct ArchiveReport: Encodable {
     struct Part: Encodable {
         enum State: String, Encodable {
             case restorable, copying, unreadable
+            /// A verification has found that the last point has lost the part, or that only earlier points have.
+            case lost, damaged
         }
 
         let name: String
         var table: String?
         var database: Int?
-        let state: State
+        var state: State
         let window: Window?
         /// The rows of its last full copy, and their size in the archive.
         let baseRows: Int?
@@ -41,8 +43,16 @@ struct ArchiveReport: Encodable {
         let changes: Int?
         let changeBytes: Int?
 
-        static func all(of manifest: PointManifest, in index: PointIndex) -> [Part] {
-            manifest.parts.sorted { ($0.name, $0.id) < ($1.name, $1.id) }.map { Part($0, in: index) }
+        static func all(of manifest: PointManifest, in index: PointIndex, losses: [ArchiveVerdict.Loss]) -> [Part] {
+            let sorted = manifest.parts.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
+            return sorted.map { archived -> Part in
+                var part = Part(archived, in: index)
+                let last: Int? = losses.last { $0.parts?.contains(archived.title) ?? true }?.points.upperBound
+                if let last, let first = archived.firstRestorablePoint, first <= last, archived.isRestorable {
+                    part.state = last == manifest.point.number ? .lost : .damaged
+                }
+                return part
+            }
         }
 
         private init(_ part: ArchivedPart, in index: PointIndex) {
@@ -103,6 +113,17 @@ struct ArchiveReport: Encodable {
         namedBackups = (index.note?.backups ?? []).map {
             Named(id: $0.printedID, name: $0.name, table: $0.tableName, time: ValueReport.time($0.time))
         }
+    }
+
+    /// The failure of the command, if the verification has found a flaw.
+    var failure: CommandFailure? {
+        guard let verification, !verification.sound else { return nil }
+        let isLastLost = verification.losses.contains { $0.lastPoint == lastPoint?.number }
+        return CommandFailure(
+            .no,
+            isLastLost
+                ? "the archive is damaged. Run toystore repair --archive, so that new points need none of these files."
+                : "the archive is damaged, but not its last point. If later ones are, run toystore repair --archive.")
     }
 
     func text(for screen: Screen) -> String {
