@@ -114,6 +114,14 @@ private final class Electorate {
         #expect(overdue == [false, false, true])
     }
 
+    @Test(arguments: [false, true]) func `a new standby gives its follower a minute to report`(hasRecord: Bool) {
+        var health = ArchiveHealth(place: nil)
+        health.receive(.record(hasRecord ? StandbyRecord(archive: 1, place: "/a") : nil))
+        let times: [UInt64] = [500_000, 550_000, 570_000]
+        let complains = times.map { health.judge(as: .standby, with: [], at: $0).standstill != nil }
+        #expect(complains == [false, false, true])
+    }
+
     @Test func `a standby shows its lag, and misses its follower after a minute`() {
         var record = StandbyRecord(archive: 1, place: "/a")
         record.holdsUntil = 1000

@@ -24,6 +24,8 @@ package struct ArchiveHealth: Sendable {
     private let place: String?
     private var lastAnswer: ApplyAnswer?
     private var overdueAt: UInt64?
+    /// When this node has first seen a standby whose follower has never reported. That follower may be starting.
+    private var unheardSince: UInt64?
 
     package init(place: String?) { self.place = place }
 
@@ -71,17 +73,19 @@ package struct ArchiveHealth: Sendable {
         return summary
     }
 
-    private func judgeStandby(at time: UInt64) -> Verdict {
+    private mutating func judgeStandby(at time: UInt64) -> Verdict {
         var summary = StandbySummary()
         if case .record(let record)? = lastAnswer {
             summary.place = record?.place
             summary.point = record?.reached?.number
-            summary.followerHeard = Self.age(of: record?.heardAt ?? 0, at: time) <= Self.followerPatience
+            let heardAt = record?.heardAt ?? 0
+            unheardSince = heardAt == 0 ? unheardSince ?? time : nil
+            summary.followerHeard = Self.age(of: heardAt, at: time) <= Self.followerPatience
             if let record, record.hasFirstCopy { summary.lagSeconds = Self.age(of: record.holdsUntil, at: time) / 1000 }
         }
         var verdict = Verdict()
         verdict.standby = summary
-        if summary.followerHeard == false {
+        if summary.followerHeard == false, Self.age(of: unheardSince ?? 0, at: time) > Self.followerPatience {
             verdict.standstill = HealthProblem(
                 .standby, "the standby hears no follower: run toystore restore PLACE --follow, or toystore promote")
         }
