@@ -131,6 +131,20 @@ import Testing
         #expect(repaired.text.contains(#/plain keys +damaged /#) && repaired.complaint.contains("not its last point"))
     }
 
+    @Test func `the variable's key is read only for an encrypted archive`() async throws {
+        struct Unsealed: Cipher {
+            func seal(_ bytes: ByteBuffer, context: ByteBuffer) -> ByteBuffer { bytes }
+            func open(_ sealed: ByteBuffer, context: ByteBuffer) -> ByteBuffer? { sealed }
+        }
+        let environment = ["TOYSTORE_ARCHIVE_KEY_FILE": folder.path + "/absent"]
+        let plain = await toystoreProgram(["archive", folder.path], environment: environment)
+        #expect(plain.status == .success && plain.complaint.contains("is not used"), "\(plain.complaint)")
+        let label = try ArchiveLabel(id: 9, clusterID: 1, clusterName: "shop", cipher: Unsealed()).file()
+        try folder.put(label.bytes, as: label.name)
+        let encrypted = await toystoreProgram(["archive", folder.path], environment: environment)
+        #expect(encrypted.status == .usage && encrypted.complaint.contains("TOYSTORE_ARCHIVE_KEY_FILE: "))
+    }
+
     @Test func `a backup has no other time`() async throws {
         try folder.put(ByteBuffer(), as: "backup/manifest")
         let output = await toystoreProgram(["restore", folder.path + "/backup", "--at", "1m", "--node", "127.0.0.1:1"])

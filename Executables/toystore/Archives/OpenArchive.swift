@@ -5,8 +5,26 @@ import ClusterArchive
 /// The options with which a command opens an archive.
 struct ArchiveOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp("The file with the key of an encrypted archive.", valueName: "file"), completion: .file())
+        help: ArgumentHelp("The key of an encrypted archive. (default: TOYSTORE_ARCHIVE_KEY_FILE)", valueName: "file"),
+        completion: .file())
     var archiveKeyFile: String?
+
+    /// Returns the key of the variable. That may be meant for another archive, so it is read only for an encrypted one.
+    static func defaultKey(on console: Console) -> ArchiveReader.DefaultKey? {
+        let variable = "TOYSTORE_ARCHIVE_KEY_FILE"
+        guard let path = console.environment[variable], !path.isEmpty else { return nil }
+        return { label in
+            guard label.isEncrypted else {
+                console.remark("the archive is not encrypted, so \(variable) is not used\n")
+                return .success(nil)
+            }
+            do {
+                return .success(try ArchiveKey.cipher(fromFile: path))
+            } catch {
+                return .failure(ArchiveFailure(.wrongKey, "\(variable): \(error)"))
+            }
+        }
+    }
 
     /// Runs `body` with the archive at a place. Then it stops all jobs, and removes their scratch files.
     func withArchive<Value>(at text: String, on console: Console, _ body: (OpenArchive) async throws -> Value)
@@ -19,8 +37,9 @@ struct ArchiveOptions: ParsableArguments {
         do {
             let bucket = try place.bucket(for: .reading, environment: console.environment, on: loop)
             let cipher = try archiveKeyFile.map { try ArchiveKey.cipher(fromFile: $0) }
+            let defaultKey = Self.defaultKey(on: console)
             let reader: JobLoop.Held<ArchiveReader> = try await loop.holdResult {
-                ArchiveReader.open(bucket, cipher: cipher, scheduler: loop, then: $0)
+                ArchiveReader.open(bucket, cipher: cipher, defaultKey: defaultKey, scheduler: loop, then: $0)
             }
             let label = try await loop.read { reader.value.label }
             let archive = OpenArchive(

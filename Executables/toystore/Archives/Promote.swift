@@ -54,7 +54,8 @@ struct Promote: Verb, Sendable {
         do {
             let outcome = try await loop.run { (next: @escaping FollowCompletion<Promotion.Outcome>) in
                 let source = PromotionSource(
-                    cipher: cipher, scratch: scratch.bucket(on: loop), isRequired: place != nil
+                    cipher: cipher, defaultKey: ArchiveOptions.defaultKey(on: console),
+                    scratch: scratch.bucket(on: loop), isRequired: place != nil
                 ) {
                     Self.bucket(at: place ?? $0, on: loop, console: console)
                 }
