@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterArchive
 import FoundationEssentials
+import Ring
 import StateMachines
 import Testing
 
@@ -53,7 +54,8 @@ import Testing
             _ = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m", "--as", "old:")
             #expect(await node.toystore("get", "old:1").text == "milk")
             #expect(await node.toystore("get", "cart/1").text == "oops")
-            _ = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m", "--replace")
+            let over = await node.toystore("restore", folder.path, "--as-writes", "cart/", "--at", "15m", "--replace")
+            #expect(over.complaint.contains("if any keys were created later"))
             #expect(await node.toystore("get", "cart/1").text == "milk")
             #expect(await node.toystore("get", "user/1").status == .no)
         }
@@ -143,6 +145,20 @@ import Testing
         try folder.put(label.bytes, as: label.name)
         let encrypted = await toystoreProgram(["archive", folder.path], environment: environment)
         #expect(encrypted.status == .usage && encrypted.complaint.contains("TOYSTORE_ARCHIVE_KEY_FILE: "))
+    }
+
+    @Test func `the backup of a standby is refused before it creates a directory`() async throws {
+        try await StoringNode.run { node in
+            let member = Member(
+                id: NodeID(high: 7, low: 7), name: "n1", host: "127.0.0.1", port: UInt16(node.endpoints[0].port),
+                state: .up, holdings: .none(of: 1024), softwareVersion: Member.ownSoftwareVersion, bootID: 1)
+            var membership = Membership([member])
+            membership.advance(to: .standby)
+            node.answerBackups { [membership] _ in StoringNode.cluster(membership: membership) }
+            let output = await node.toystore("backup", folder.path + "/backup")
+            #expect(output.complaint.hasPrefix("toystore: the cluster is a standby."), "\(output.complaint)")
+            #expect(!FileManager.default.fileExists(atPath: folder.path + "/backup"))
+        }
     }
 
     @Test func `a backup has no other time`() async throws {

@@ -11,6 +11,14 @@ import Testing
         try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n").map(String.init)
     }
 
+    @Test func `a new file is offered as a secret, and as the key of an archive`() async throws {
+        try await withFile(first.utf8) { path in
+            try FileManager.default.removeItem(atPath: path)
+            let text = await toystoreProgram(["secret", path]).text
+            #expect(text.contains("--secret-file") && text.contains("--archive-key-file"))
+        }
+    }
+
     @Test func `a rotation keeps the mode of the file and a link to it`() async throws {
         try await withFile(first.utf8) { path in
             let (files, link) = (FileManager.default, path + ".link")

@@ -38,10 +38,12 @@ final class StoringNode: Sendable {
     }
 
     /// Returns the description of a cluster with an ID, at a time in milliseconds since 1970.
-    static func cluster(id: UInt64 = 1, time: UInt64 = 1_000_000) -> BackupResponse {
+    static func cluster(id: UInt64 = 1, time: UInt64 = 1_000_000, membership: Membership = Membership())
+        -> BackupResponse
+    {
         .cluster(
             ClusterDescription(
-                name: "toys", configuration: RingConfiguration(clusterID: id) ?? .standard, membership: Membership(),
+                name: "toys", configuration: RingConfiguration(clusterID: id) ?? .standard, membership: membership,
                 reporter: .zero, generation: .first, time: time))
     }
 

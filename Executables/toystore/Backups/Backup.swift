@@ -44,6 +44,10 @@ struct Backup: Verb {
             throw CommandFailure(.usage, "\(directory) is the data directory of a node. Choose another directory.")
         }
         let report = try await cluster.withMembers(on: console, to: "back up into \(directory)") { links in
+            guard links.cluster.membership.role != .standby else {
+                throw CommandFailure(
+                    .cannotServe, "the cluster is a standby. Back up the primary, or run toystore promote first.")
+            }
             let scope = try member.map { try Self.find($0, in: links.cluster) }
             let opened = try BackupDirectory(at: directory, on: PosixFileSystem(), creating: true)
             let tokens: BackedUpTokens = BackedUpTokens(in: directory)

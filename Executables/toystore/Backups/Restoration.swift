@@ -159,7 +159,7 @@ struct Restoration {
         report.written = rewrite.written
         report.present = rewrite.present
         report.add(source.parts.map { PartReport(part: $0, outcome: .leftAlone(.notRequested, isMissing: false)) })
-        if rewrite.replaces { console.remark("keys without a value in the \(report.noun) were left alone\n") }
+        if rewrite.replaces { console.remark("if any keys were created later, they stay: --replace deletes none\n") }
         return report
     }
 

@@ -9,6 +9,8 @@ struct Secret: Verb {
         discussion: """
             Copy the file to every node, and start it with --secret-file. Its readers control the cluster.
 
+            A second such file can be the --archive-key-file. Never rotate that one: the archive needs its key.
+
             A rotation needs no restart, because nodes read the file again when it changes:
               1. toystore secret FILE --add, and copy the file to every node.
               2. Give the output of toystore ca to the clients.
@@ -45,6 +47,7 @@ struct Secret: Verb {
                 "\(file) now has only \(list): copy it to every node\n"
             } else {
                 "created the secret \(list) in \(file): copy it to every node, and start those with --secret-file\n"
+                    + "if it is the key of an archive, use --archive-key-file instead, and keep a copy elsewhere\n"
             }
         try console.write(json ? Report(file: file, secrets: fingerprints).json : text, effect: " The file is written.")
     }
