@@ -74,6 +74,16 @@ import Testing
         #expect(try cluster.report().status?.window == window)
     }
 
+    @Test func `the first confirmation gets a note, also if its point came with one`() throws {
+        cluster.settings.limits.noteInterval = .seconds(60)
+        cluster.settings.limits.baseInterval = .seconds(1)
+        cluster.start()
+        cluster.run(3)
+        let note = try #require(try cluster.open().index.note)
+        #expect(note.newest.number == 1 && note.serial == 2)
+        #expect(note.heldUntil > note.newest.time)
+    }
+
     @Test func `two active archivers depose each other ever more rarely`() throws {
         cluster.start()
         cluster.settings.nodeName = "n2"

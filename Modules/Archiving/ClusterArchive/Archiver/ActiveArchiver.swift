@@ -153,8 +153,8 @@ final class ActiveArchiver {
         var following = outcome.chain
         following.settle(orders)
         let point = following.newest == parent.newest ? nil : following.newest
-        // The first confirmation gets a note, so that a reader would miss the last manifest.
-        if point == nil, following.note?.newest != following.newest { timetable.note = context.now }
+        // The first confirmation gets a note, from which a reader learns that the last point has all writes.
+        if point == nil, !following.hasNotedConfirmation { timetable.note = context.now }
         let saved: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
             let kept = outcome.chain.checkpoint.origin.pins
             if let old = parent.checkpoint.origin.pins { context.snapshots.release(old, keeping: kept) {} }

@@ -39,6 +39,12 @@ struct ArchiveChain {
     /// The files that the logbook has, in the order in which readers need them.
     var files: [ArchiveFile] { [checkpoint.label, manifest?.file, checkpoint.note].compactMap { $0 } }
 
+    /// Whether the note says that the newest point has held beyond its own time.
+    var hasNotedConfirmation: Bool {
+        guard let note, note.newest == newest else { return false }
+        return note.heldUntil > note.newest.time
+    }
+
     var verdicts: [BackupVerdict] {
         let failed = checkpoint.failedBackups.map { BackupVerdict(id: $0, point: nil) }
         return backups.map { BackupVerdict(id: $0.id, point: $0.point) } + failed
