@@ -15,9 +15,11 @@ import Testing
         try folder.addPoint(["cart/1": "oops", "cart/2": nil])
     }
 
-    private func search(_ body: (PointSearch) async throws -> PointSearch.Found) async throws -> PointSearch.Found {
+    private func search(
+        at now: UInt64 = 1_000_000, _ body: (PointSearch) async throws -> PointSearch.Found
+    ) async throws -> PointSearch.Found {
         try await ArchiveOptions.parse([]).withArchive(at: folder.path, on: .system) {
-            try await body(PointSearch(archive: $0, now: 1_000_000))
+            try await body(PointSearch(archive: $0, now: now))
         }
     }
 
@@ -102,6 +104,20 @@ import Testing
             try await search { try await $0.point(for: [.table(named: "orders")], at: nil) }
         }
         #expect(failure?.message.hasSuffix("--at 1970-01-01T00:02:00.000Z") == true)
+    }
+
+    @Test func `the last point serves the time since, unless that is in the future or a note is overdue`() async throws
+    {
+        for time in [nil, .age(30_000)] as [PastTime?] {
+            let found = try await search(at: 400_000) { try await $0.point(for: [.everything], at: time) }
+            #expect(found.report.number == 2 && found.report.olderBecause == nil)
+        }
+        for (now, time) in [(400_000, 400_001), (500_000, 420_001)] as [(UInt64, UInt64)] {
+            let failure = await #expect(throws: CommandFailure.self) {
+                try await search(at: now) { try await $0.point(for: [.everything], at: .since1970(time)) }
+            }
+            #expect(failure?.message.contains("outside the archive's window") == true)
+        }
     }
 
     @Test func `several tables come from one point, even if one of them has a later`() async throws {

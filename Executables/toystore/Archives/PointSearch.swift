@@ -17,14 +17,14 @@ struct PointSearch {
 
     /// Returns the newest point that has all of some scopes, and is not after a time.
     func point(for scopes: [PointScope], at wanted: PastTime?) async throws -> Found {
-        var chosen = try await choose(for: scopes, at: wanted?.milliseconds(at: now))
+        var chosen = try await choose(for: scopes, at: knownTime(for: wanted))
         let shortfalls = chosen.compactMap(\.shortfall)
         while chosen.contains(where: { $0.manifest.point != chosen[0].manifest.point }) {
             chosen = try await choose(for: scopes, at: chosen.map(\.manifest.point.time).min())
         }
         let manifest = chosen[0].manifest
         var reason: PointReport.Reason?
-        if !shortfalls.isEmpty || wanted == nil && chosen[0].hasOutage(before: now) {
+        if !shortfalls.isEmpty || wanted == nil && manifest.isOverdue(after: chosen[0].heldUntil, at: now) {
             reason = shortfalls.allSatisfy { $0 == .outage } ? .outage : .partialPoints
         }
         let report = PointReport(
@@ -69,6 +69,15 @@ struct PointSearch {
             manifest.point, of: archive.label, heldUntil: manifest.point.time, olderBecause: nil,
             namedBackup: backup.printedID)
         return Found(manifest: manifest, parts: [part], report: report, keepsExpiry: false)
+    }
+
+    /// The window of a healthy archive ends a little before the present. Its end stands for the times in between.
+    private func knownTime(for wanted: PastTime?) async throws -> UInt64? {
+        guard let time = wanted?.milliseconds(at: now) else { return nil }
+        let index = try await archive.index()
+        guard let last = index.points.last, let end = index.end, end < time, time <= now else { return time }
+        let manifest: PointManifest = try await archive.run { $0.manifest(of: last.number, then: $1) }
+        return manifest.isOverdue(after: end, at: time) ? time : end
     }
 
     private func choose(for scopes: [PointScope], at time: UInt64?) async throws -> [ChosenPoint] {

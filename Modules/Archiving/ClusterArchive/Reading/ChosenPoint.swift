@@ -63,7 +63,7 @@ package struct ChosenPoint: Equatable, Sendable {
     }
 
     /// Returns whether more than a few intervals lie between ``heldUntil`` and a time.
-    package func hasOutage(before time: UInt64) -> Bool {
+    private func hasOutage(before time: UInt64) -> Bool {
         max(time, heldUntil) - heldUntil > Self.intervalsOfOutage * manifest.contents.interval
     }
 
@@ -98,6 +98,12 @@ package struct ChosenPoint: Equatable, Sendable {
 }
 
 extension PointManifest {
+    /// Returns whether a working archiver would have added a point or a note between two times, even if idle.
+    package func isOverdue(after known: UInt64, at time: UInt64) -> Bool {
+        let patience = ArchiverLimits().patience(at: .milliseconds(contents.interval))
+        return Duration.milliseconds(time - min(known, time)) > patience
+    }
+
     package func parts(in scope: PointScope) -> [ArchivedPart] {
         switch scope {
         case .everything: parts

@@ -6,9 +6,6 @@ import TableItems
 
 /// Takes a chain into the logbook, then into the bucket, and then into the status.
 final class ChainPublisher {
-    /// The intervals without a point or a confirmation after which points count as stopped.
-    private static let overdueIntervals: Int = 3
-
     /// The version of the logbook that the next write expects. It is random, so none returns after a loss.
     var version: ByteBuffer?
     private let context: ArchiverContext
@@ -99,7 +96,7 @@ final class ChainPublisher {
         status.newest = chain.newest
         status.heldUntil = chain.newest?.time ?? 0
         if let note = chain.note, note.newest == chain.newest { status.heldUntil = note.heldUntil }
-        let patience = context.settings.interval * Self.overdueIntervals + context.limits.noteInterval * 2
+        let patience = context.limits.patience(at: context.settings.interval)
         status.overdueAt = min(chain.checkpoint.heldUntil, context.scheduler.time.wall) + patience.wholeMilliseconds
         status.oldestTime = chain.checkpoint.oldestTime
         status.whole = chain.checkpoint.whole
