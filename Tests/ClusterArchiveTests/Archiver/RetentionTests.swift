@@ -58,6 +58,21 @@ import Testing
         #expect(data.isDisjoint(with: cluster.names(in: "data")))
     }
 
+    @Test func `each table gets a new base, even if rounds begin faster than they end`() throws {
+        for number in 0..<40 { try cluster.create("table\(number)") }
+        cluster.settings.limits.pointWeight = 1 << 20
+        cluster.start()
+        let count = cluster.names(in: "points").count
+        for step in 0..<400 {
+            try cluster.set("0", to: "\(step)", in: "db")
+            cluster.scheduler.run(for: .milliseconds(10))
+        }
+        let archive = try cluster.open()
+        let last = try #require(archive.index.points.last)
+        let manifest = try cluster.wait { archive.manifest(of: last.number, then: $0) }
+        #expect(manifest.firstNeededPoint > count)
+    }
+
     @Test func `partial points never retire a whole one`() throws {
         cluster.start()
         let before = cluster.state

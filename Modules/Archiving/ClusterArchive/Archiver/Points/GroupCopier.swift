@@ -132,9 +132,13 @@ final class GroupCopier {
         point.copyChanges(as: .changesOfTables, from: source, then: copied)
     }
 
-    /// Parts that cannot be restored come first, and among them a new table does not wait for a large one.
+    /// Parts that cannot be restored come first, and among them a new table does not wait for a large one. The others
+    /// go by their rounds, or small parts that begin again and again would starve the rest.
     private func copySlices(then next: @escaping ArchiveCompletion<Void>) {
-        func rank(_ part: ArchivedPart) -> (Int, Int) { (part.base == nil ? 0 : 1, part.nextBase?.rowBytes ?? 0) }
+        func rank(_ part: ArchivedPart) -> (Int, Int) {
+            let round: Int = part.nextBase?.firstPoint ?? 0
+            return (part.base == nil ? 0 : round, part.nextBase?.rowBytes ?? 0)
+        }
         let parts = point.draft.partIDs.compactMap { point.draft[$0] }.filter { $0.nextBase != nil }
         let ordered = parts.sorted { rank($0) < rank($1) }
         point.context.runEach(of: ordered[...], then: next) { [self] part, done in
