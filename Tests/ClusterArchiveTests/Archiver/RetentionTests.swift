@@ -102,6 +102,20 @@ import Testing
         try cluster.judgePoints()
     }
 
+    @Test func `old files go while the place has no room for a point`() throws {
+        cluster.start()
+        try cluster.work(for: 10)
+        cluster.run(1)
+        let first = try #require(cluster.names(in: "data").first)
+        cluster.failBucket { [store = cluster.bucket.store] call in
+            guard case .put(let name) = call else { return false }
+            return name.hasPrefix("data") && store.files[first] != nil
+        }
+        try cluster.write("last")
+        cluster.run(30)
+        try cluster.judge()
+    }
+
     @Test func `points go on while deletes fail`() throws {
         cluster.failBucket { if case .delete = $0 { true } else { false } }
         let archiver = cluster.start()

@@ -63,7 +63,10 @@ final class ActiveArchiver {
             return open(then: next)
         }
         housekeeper?.tend(chain)
-        if rows[.backupsVersion] != ordersVersion {
+        if isFailing, let start = housekeeper?.windowStart, chain.hasPoints(before: start) {
+            // The place may be full, and have room for a point only after old files have gone.
+            save(chain, then: next)
+        } else if rows[.backupsVersion] != ordersVersion {
             readOrders(then: next)
         } else if rows[.pointOrder] != rows[.pointAnswer] {
             // Readers learn of a confirmation only from a note.

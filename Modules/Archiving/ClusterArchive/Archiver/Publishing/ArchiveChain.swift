@@ -56,6 +56,8 @@ struct ArchiveChain {
             || checkpoint.failedBackups != earlier.checkpoint.failedBackups
     }
 
+    func hasPoints(before start: WindowStart) -> Bool { note.map { $0.oldestPoint < start.point.number } ?? false }
+
     func store(in write: inout LogbookWrite) {
         write.set(LogbookTag.checkpoint.key, to: checkpoint.packed)
         var rest = manifest?.file.packed ?? ByteBuffer()
