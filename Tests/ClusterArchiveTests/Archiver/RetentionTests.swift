@@ -92,6 +92,17 @@ import Testing
         #expect(try cluster.open().index.points.count < 20)
     }
 
+    @Test func `points age although each archiver searches only once`() throws {
+        cluster.settings.retention = .seconds(24)
+        cluster.settings.limits.retirementInterval = .seconds(600)
+        for _ in 0..<8 {
+            cluster.start()
+            try cluster.work(for: 2)
+            cluster.stop()
+        }
+        #expect(try cluster.open().index.oldestPoint > 1)
+    }
+
     @Test func `nothing is deleted until its note is in the bucket`() throws {
         cluster.settings.limits.noteInterval = .seconds(3600)
         cluster.settings.limits.roundWeight = 0

@@ -55,8 +55,8 @@ final class Housekeeper {
         if PlantedBug.filesGoBeforeTheirNote.isPlanted, let windowStart {
             note.firstKeptPoint = windowStart.firstNeededPoint
         }
-        if nextSearch <= context.now, let time = context.vouchedTime, let done = begin(.search) {
-            search(under: note, with: chain.codec, at: time, then: done)
+        if let start = advanceClock(), nextSearch <= context.now, let done = begin(.search) {
+            search(under: note, with: chain.codec, at: start, then: done)
         }
         let hasRetired = note.firstKeptPoint != swept?.firstKeptPoint || note.backups != swept?.backups
         if hasRetired || nextSweep <= context.now, let done = begin(.sweep) {
@@ -79,13 +79,20 @@ final class Housekeeper {
         }
     }
 
-    private func search(
-        under note: ArchiveNote, with codec: ArchiveCodec, at time: UInt64, then next: @escaping ArchiveCompletion<Void>
-    ) {
+    /// Returns the time at which the window begins. Each step counts, because an archiver may not last until its
+    /// second search.
+    private func advanceClock() -> UInt64? {
+        guard let time = context.vouchedTime else { return nil }
         let now = context.now
         let elapsed = exchange(&lastReading, with: now).duration(to: now).wholeMilliseconds
-        let start = clock.advance(to: time, after: elapsed, retention: context.settings.retention.wholeMilliseconds)
-        nextSearch = now.advanced(by: pause)
+        return clock.advance(to: time, after: elapsed, retention: context.settings.retention.wholeMilliseconds)
+    }
+
+    private func search(
+        under note: ArchiveNote, with codec: ArchiveCodec, at start: UInt64,
+        then next: @escaping ArchiveCompletion<Void>
+    ) {
+        nextSearch = context.now.advanced(by: pause)
         let source = FileSource(
             bucket: context.bucket, codec: codec, scheduler: context.scheduler, limits: context.limits.files)
         WindowStart.find(at: start, under: note, in: source) { result in next(result.map { self.windowStart = $0 }) }
