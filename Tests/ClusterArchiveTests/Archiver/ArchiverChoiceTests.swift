@@ -69,6 +69,18 @@ private final class Electorate {
         try nodes.cluster.judge()
     }
 
+    @Test func `a node whose uploads hang gives way before its retries have run out`() throws {
+        let nodes = try Electorate()
+        let bucket = nodes.start(0)
+        nodes.start(1)
+        bucket.fate = { call in
+            guard case .put(let name) = call, name.hasPrefix("data") else { return .succeeds(after: .zero) }
+            return .fails(after: .seconds(10), effectAfter: nil)
+        }
+        try nodes.cluster.work(for: 17)
+        #expect(nodes.active == [1])
+    }
+
     @Test func `a node that has started again without the setting is passed over`() throws {
         let nodes = try Electorate()
         let queue = nodes.members.map { ArchiverCandidate(node: $0.id, bootID: 1, turn: 1) }

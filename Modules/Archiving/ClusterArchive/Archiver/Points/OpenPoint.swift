@@ -35,9 +35,12 @@ final class OpenPoint {
         self.context = context
         self.setbacks = setbacks
         self.draft = draft
+        // The context's bucket makes the retries, so that the election learns of a failed upload.
+        var limits = context.limits.files
+        limits.retries = 0
         writer = PointWriter(
-            point: draft.number, bucket: context.place, codec: chain.codec, scheduler: context.scheduler,
-            limits: context.limits.files)
+            point: draft.number, bucket: context.bucket, codec: chain.codec, scheduler: context.scheduler,
+            limits: limits)
     }
 
     /// Adds time for slices, and allows at least one more.
