@@ -2,13 +2,17 @@ import Causality
 import ClusterArchive
 import Histories
 import KeyQueries
+import NodeCore
 import StateMachines
 
 /// What archivers need besides a ``TableCluster``: in a whole cluster, or in an ``ArchiveDrill``.
 protocol ArchiveSite: AnyObject {
     /// Whether the faults have kept to the conditions under which groups promise something.
     var isJudged: Bool { get }
+    /// Returns the role of a node that neither an election nor a fault has made active.
     func role(of node: Int) -> Archiver.Role
+    /// Returns the view with which a node takes part in the election; `nil` at a site without one.
+    func view(at node: Int) -> ClusterView?
     func time(at node: Int) -> CommonTime
     /// Returns the nanoseconds for which a process stays paused.
     func pause(of node: Int) -> Int64

@@ -1,6 +1,8 @@
 import ClusterArchive
 import GroupSnapshots
+import NodeCore
 import RedisCommands
+import Ring
 import StateMachines
 
 /// Runs an `Archiver` and a `SnapshotDesk` in each process of a cluster. All of them share one bucket.
@@ -47,11 +49,13 @@ final class ArchiverNodes {
         cluster.tableNodes.filter { site.role(of: $0) != .off }.randomElement(using: &generator).map(process)
     }
 
-    /// Gives each archiver its role, now and whenever that changes.
+    /// Keeps an archiver in each process, and gives it the roles that no election does.
     func followRoles() {
         for node in cluster.tableNodes {
             let role = isStopped ? .off : site.role(of: node)
-            process(at: node).archiver.role = role == .passive && node == rival ? .active : role
+            let archiver = process(at: node).archiver
+            guard role == .off || site.view(at: node) == nil else { continue }
+            archiver.role = role == .passive && node == rival ? .active : role
         }
         if !isStopped { cluster.after(FaultInjector.second / 4) { [unowned self] in followRoles() } }
     }
@@ -71,6 +75,27 @@ final class ArchiverNodes {
             ports: ports, archiver: Archiver(settings, node: ports, bucket: bucket, scheduler: ports),
             desk: SnapshotDesk(of: source, databases: Self.databases))
         processes[node] = process
+        if site.view(at: node) != nil { elect(process.archiver, at: node) }
         return process
+    }
+
+    private func elect(_ archiver: Archiver, at node: Int) {
+        let election = ArchiverElection(of: archiver) { [unowned self] in
+            choice(at: node)
+        } changed: { [unowned self] role in
+            site.report("archiver \(node) is \(role)")
+        }
+        election.run()
+    }
+
+    /// The rival knows of no other member, so it elects itself.
+    private func choice(at node: Int) -> ArchiverChoice {
+        guard !isStopped, site.role(of: node) != .off, let view = site.view(at: node) else {
+            return ArchiverChoice(at: NodeID.zero, among: [])
+        }
+        guard node == rival, let own = view.ring.members.first(where: { $0.id == view.own }) else {
+            return ArchiverChoice(in: view)
+        }
+        return ArchiverChoice(at: own.id, among: [ArchiverChoice.Node(own.id, bootID: own.bootID, isReachable: true)])
     }
 }

@@ -3,6 +3,7 @@ import ClusterArchive
 import GroupSnapshots
 import Histories
 import KeyQueries
+import NodeCore
 import RowGroups
 import StateMachines
 import VirtualTime
@@ -127,6 +128,7 @@ final class IdealSite: TableCluster, ArchiveSite {
     // MARK: - The archive
 
     func role(of node: Int) -> Archiver.Role { node == runner ? .active : .passive }
+    func view(at node: Int) -> ClusterView? { nil }
     func time(at node: Int) -> CommonTime { CommonTime(tables.nodes.wall + clockError) }
     func pause(of node: Int) -> Int64 { 0 }
     func report(_ what: String) { story.append("\(Instant(nanoseconds: now)) \(what)") }

@@ -51,8 +51,10 @@ final class WorldArchive: ArchiveSite {
     func role(of node: Int) -> Archiver.Role {
         let lacksCapability = world.hosts.contains { $0.isEarlierRelease && !$0.isGone }
         guard !lacksCapability, !simulation.injector.isResting, !isFormerMember(node) else { return .off }
-        return cluster.placements(of: [Logbook.group], at: node).isEmpty ? .passive : .active
+        return view(at: node).map { ArchiverChoice(in: $0).role(given: []) } ?? .off
     }
+
+    func view(at node: Int) -> ClusterView? { world.hosts[node].node?.view }
 
     func time(at node: Int) -> CommonTime { world.hosts[node].node?.commonTime ?? CommonTime(0, .unchecked) }
 
