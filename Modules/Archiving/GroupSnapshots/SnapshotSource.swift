@@ -39,17 +39,13 @@ package struct SnapshotSource {
         return SnapshotJob(taker, groups: groups, scheduler: scheduler, then: next)
     }
 
-    func complete<Value>(with result: Result<Value, SnapshotFailure>, _ next: @escaping SnapshotCompletion<Value>) {
-        scheduler.after(.zero) { next(result) }
-    }
-
     /// Begins something for each input, and goes on with all values in their order, or with a failure. A failure that
     /// lasts goes before an outage.
     func gather<Input, Value>(
         _ inputs: [Input], each begin: (Input, @escaping SnapshotCompletion<Value>) -> Void,
         then next: @escaping SnapshotCompletion<[Value]>
     ) {
-        guard !inputs.isEmpty else { return complete(with: .success([]), next) }
+        guard !inputs.isEmpty else { return scheduler.complete(next, with: .success([])) }
         var values = [Value?](repeating: nil, count: inputs.count)
         var missing = inputs.count
         var worst: SnapshotFailure?

@@ -59,19 +59,6 @@ final class ArchiverContext {
         var generator = SeededGenerator(seed: scheduler.draw())
         return backoff.fail(base: pauses.lowerBound, limit: pauses.upperBound, using: &generator)
     }
-
-    /// Runs a job for one element after the other, until one fails.
-    func runEach<Element>(
-        of elements: ArraySlice<Element>, then next: @escaping ArchiveCompletion<Void>,
-        run job: @escaping (Element, @escaping ArchiveCompletion<Void>) -> Void
-    ) {
-        guard let first = elements.first else { return next(.success(())) }
-        let rest: ArchiveCompletion<Void> = unlessFailed(next) { _ in
-            self.runEach(of: elements.dropFirst(), then: next, run: job)
-        }
-        // A job may complete at once, which must not grow the stack.
-        scheduler.after(.zero) { job(first, rest) }
-    }
 }
 
 extension Duration {

@@ -26,19 +26,6 @@ package enum FollowFailure: Error, Equatable, Sendable, CustomStringConvertible 
     var isOutageOfArchive: Bool { archiveKind == .unavailable || archiveKind == .inaccessible }
 }
 
-extension Result where Failure == FollowFailure {
-    /// Returns the value, or passes the failure on.
-    func value<Other>(else next: FollowCompletion<Other>) -> Success? {
-        switch self {
-        case .success(let value):
-            return value
-        case .failure(let failure):
-            next(.failure(failure))
-            return nil
-        }
-    }
-}
-
 extension Result where Failure == ArchiveFailure {
     var followed: Result<Success, FollowFailure> { mapError(FollowFailure.archive) }
 }
@@ -49,16 +36,5 @@ func onSuccess<Final>(
 ) -> FollowCompletion<Void> {
     { result in
         if case .failure(let failure) = result { next(.failure(failure)) } else { body() }
-    }
-}
-
-extension ArraySlice {
-    /// Runs a job for one element after the other, until one fails.
-    func inTurn(
-        then next: @escaping FollowCompletion<Void>,
-        _ job: @escaping (Element, @escaping FollowCompletion<Void>) -> Void
-    ) {
-        guard let first else { return next(.success(())) }
-        job(first, onSuccess(else: next) { self.dropFirst().inTurn(then: next, job) })
     }
 }

@@ -1,3 +1,4 @@
+import GroupSnapshots
 import Ring
 
 /// Moves a standby towards the latest whole point of its archive, by one swap of its record at a time.

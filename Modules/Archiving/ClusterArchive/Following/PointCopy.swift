@@ -1,3 +1,5 @@
+import GroupSnapshots
+
 /// Carries out a ``PointPlan``. After a failure, it can go on with the part that has failed.
 final class PointCopy {
     let plan: PointPlan
@@ -49,7 +51,7 @@ final class PointCopy {
     func close() { reader.close {} }
 
     private func removeSurplus(among names: [String], then next: @escaping FollowCompletion<Void>) {
-        plan.surplus(among: names)[...].inTurn(then: next) { [self] name, done in
+        link.scheduler.runEach(of: plan.surplus(among: names)[...], then: next) { [self] name, done in
             link.perform(.removeTable(name), at: plan.target.point.number, then: done)
         }
     }
@@ -58,7 +60,7 @@ final class PointCopy {
         then next: @escaping FollowCompletion<Void>,
         _ job: @escaping (PartReader, @escaping FollowCompletion<Void>) -> Void
     ) {
-        remaining.inTurn(then: next) { part, done in
+        link.scheduler.runEach(of: remaining, then: next) { part, done in
             job(part) { result in
                 if case .success = result { self.remaining.removeFirst() }
                 done(result)

@@ -28,7 +28,7 @@ package struct StandbyLink {
     ) {
         describe { result in
             guard let cluster = result.value(else: next) else { return }
-            cluster.makeRing().members[...].inTurn(then: next) { member, done in
+            scheduler.runEach(of: cluster.makeRing().members[...], then: next) { member, done in
                 let named: (ApplyAnswer) -> ApplyResult<Void> = { read($0).mapError { $0.needing(member.name) } }
                 ask(request, at: member.id, for: named, then: done)
             }

@@ -1,4 +1,5 @@
 import Backup
+import GroupSnapshots
 import Ring
 
 /// Makes an empty cluster a standby, and gives it its first record.

@@ -1,19 +1,9 @@
-import GroupSnapshots
-
 /// Returns a completion that passes a value to `body`, and any failure, also one that `body` throws, to `next`.
 func unlessFailed<Value, Final>(
     _ next: @escaping ArchiveCompletion<Final>, _ body: @escaping (Value) throws(ArchiveFailure) -> Void
 ) -> ArchiveCompletion<Value> {
     { result in
         do throws(ArchiveFailure) { try body(result.get()) } catch { next(.failure(error)) }
-    }
-}
-
-extension Scheduler {
-    /// Runs a completion after the current call has returned, so that a loop neither grows the stack nor keeps the
-    /// thread.
-    func complete<Value>(_ next: @escaping ArchiveCompletion<Value>, with result: Result<Value, ArchiveFailure>) {
-        after(.zero) { next(result) }
     }
 }
 

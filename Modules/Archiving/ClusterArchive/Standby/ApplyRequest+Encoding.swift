@@ -88,8 +88,7 @@ extension ApplyRequest.DatabaseWork: Packable {
     package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .write(let rows, let draft):
-            buffer.pack(0, draft)
-            buffer.writeBatch(rows)
+            buffer.pack(0, draft, rows)
         case .begin: buffer.pack(1)
         case .install(let draft): buffer.pack(2, draft)
         case .discard(let draft): buffer.pack(3, draft)
@@ -120,8 +119,7 @@ extension ApplyRequest.Work: Packable {
         case .listTables: buffer.pack(0)
         case .draft(let draft): buffer.pack(1, draft)
         case .changeTable(let table, let rows):
-            buffer.pack(2, table.packed)
-            buffer.writeBatch(rows)
+            buffer.pack(2, table.packed, rows)
         case .removeTable(let name): buffer.pack(3, name)
         case .database(let number, let work): buffer.pack(4, number, work)
         case .listKeys(let request):
@@ -158,16 +156,8 @@ extension ByteBuffer {
     fileprivate mutating func decodeBatch() throws(DecodingFailure) -> [ChangedRow] {
         var rows: [ChangedRow] = []
         for _ in 0..<(try decodeBatchCount()) {
-            rows.append(try ChangedRow(key: ByteBuffer(decoding: &self), value: ByteBuffer?(decoding: &self)))
+            rows.append(try ChangedRow(decoding: &self))
         }
         return rows
-    }
-
-    fileprivate mutating func writeBatch(_ rows: [ChangedRow]) {
-        rows.count.encode(into: &self)
-        for row in rows {
-            row.key.encode(into: &self)
-            row.value.encode(into: &self)
-        }
     }
 }

@@ -106,7 +106,9 @@ package struct SnapshotReader {
         then next: @escaping SnapshotCompletion<SnapshotRows>
     ) {
         guard let (own, old) = pins(of: group, since: earlier, else: next) else { return }
-        guard own != old else { return source.complete(with: .success(SnapshotRows(rows: [], next: nil)), next) }
+        guard own != old else {
+            return source.scheduler.complete(next, with: .success(SnapshotRows(rows: [], next: nil)))
+        }
         ReadRows(ranges: ranges, pin: own, earlier: old, start: cursor, byteLimit: source.limits.batchBytes)
             .send(to: group, through: source.groups, then: next)
     }
@@ -151,15 +153,7 @@ package struct SnapshotReader {
         let old = earlier?.pin(of: group)
         if let own = snapshot.pin(of: group), earlier == nil || old != nil { return (own.id, old?.id) }
         let failure = SnapshotFailure(kind: .lostPin, group: group, reason: "the snapshot has left it out")
-        source.complete(with: .failure(failure), next)
+        source.scheduler.complete(next, with: .failure(failure))
         return nil
-    }
-}
-
-extension Result where Failure == SnapshotFailure {
-    /// Returns the value, or passes the failure on.
-    fileprivate func value<Other>(else next: SnapshotCompletion<Other>) -> Success? {
-        if case .failure(let failure) = self { next(.failure(failure)) }
-        return try? get()
     }
 }

@@ -34,7 +34,7 @@ final class GroupCopier {
         let done: ArchiveCompletion<Void> = { result in next(result.map { self.kept }) }
         let slices: ArchiveCompletion<Void> = unlessFailed(done) { _ in self.copySlices(then: done) }
         let tables: ArchiveCompletion<Void> = unlessFailed(done) { _ in self.copyTables(then: slices) }
-        point.context.runEach(of: ArraySlice(databases.indices), then: tables, run: copyDatabase)
+        point.context.scheduler.runEach(of: ArraySlice(databases.indices), then: tables, run: copyDatabase)
     }
 
     private func copyDatabase(_ number: Int, then next: @escaping ArchiveCompletion<Void>) {
@@ -123,7 +123,9 @@ final class GroupCopier {
                 // Only the tables that need the lost page break.
                 for id in ids { point.writer.discard(.table(id)) }
                 let halves = [Array(ids[..<(ids.count / 2)]), Array(ids[(ids.count / 2)...])]
-                return point.context.runEach(of: halves[...], then: next) { self.copyChanges(ofTables: $0, then: $1) }
+                return point.context.scheduler.runEach(of: halves[...], then: next) {
+                    self.copyChanges(ofTables: $0, then: $1)
+                }
             case .damaged, .missedChanges: markBroken(ids.map(PartID.table), by: failure)
             case .unavailable: leaveOutTables(for: failure)
             }
@@ -141,7 +143,7 @@ final class GroupCopier {
         }
         let parts = point.draft.partIDs.compactMap { point.draft[$0] }.filter { $0.nextBase != nil }
         let ordered = parts.sorted { rank($0) < rank($1) }
-        point.context.runEach(of: ordered[...], then: next) { [self] part, done in
+        point.context.scheduler.runEach(of: ordered[...], then: next) { [self] part, done in
             guard let source = sliceSources[part.id] else { return done(.success(())) }
             point.copySlices(of: part.id, from: source, then: done)
         }

@@ -130,7 +130,7 @@ final class OpenPoint {
                     setbacks.forget(work)
                     next(.success(nil))
                 }
-                context.runEach(of: changes.parts[...], then: added) {
+                context.scheduler.runEach(of: changes.parts[...], then: added) {
                     self.writer.add($0.rows, as: .changes, of: $0.id, then: $1)
                 }
             case .failure(let failure):

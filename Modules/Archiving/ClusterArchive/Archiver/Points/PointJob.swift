@@ -74,7 +74,9 @@ final class PointJob {
             if row.value != nil { kinds.append(.slice) }
         }
         origin.tokens = checksum
-        context.runEach(of: kinds[...], then: next) { self.point.writer.add([row], as: $0, of: .tokens, then: $1) }
+        context.scheduler.runEach(of: kinds[...], then: next) {
+            self.point.writer.add([row], as: $0, of: .tokens, then: $1)
+        }
     }
 
     private func takeSnapshot(then next: @escaping ArchiveCompletion<Outcome>) {

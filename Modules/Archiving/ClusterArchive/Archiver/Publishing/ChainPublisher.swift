@@ -26,7 +26,9 @@ final class ChainPublisher {
         }
         let committed: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
             if PlantedBug.statusPrecedesFiles.isPlanted { announce(chain) { _ in } }
-            context.runEach(of: files[...], then: stored) { self.context.bucket.put($0.bytes, as: $0.name, then: $1) }
+            context.scheduler.runEach(of: files[...], then: stored) {
+                self.context.bucket.put($0.bytes, as: $0.name, then: $1)
+            }
         }
         commit(chain, then: committed)
     }
@@ -44,7 +46,7 @@ final class ChainPublisher {
     /// Puts the files of a committed chain that are missing or damaged. To test the bucket, it puts all of them.
     func putBack(_ chain: ArchiveChain, testsBucket: Bool, then next: @escaping ArchiveCompletion<Void>) {
         let bucket = context.bucket
-        context.runEach(of: chain.files[...], then: next) { file, done in
+        context.scheduler.runEach(of: chain.files[...], then: next) { file, done in
             let found: ArchiveCompletion<ByteBuffer?> = unlessFailed(done) { bytes in
                 if bytes == file.bytes { done(.success(())) } else { bucket.put(file.bytes, as: file.name, then: done) }
             }

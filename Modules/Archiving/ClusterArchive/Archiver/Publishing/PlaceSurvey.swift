@@ -1,3 +1,4 @@
+import GroupSnapshots
 import PlantedBugs
 
 /// How a place compares with the logbook's chain.
@@ -30,7 +31,7 @@ struct PlaceSurvey {
             (ArchiveNames.labels, nil), (ArchiveNames.notes, nil), (ArchiveNames.points, max(newest - 1, 0)),
             (ArchiveNames.data, newest),
         ]
-        context.runEach(of: folders[...], then: listed) { folder, done in
+        context.scheduler.runEach(of: folders[...], then: listed) { folder, done in
             let start = folder.first.map { ArchiveNames.stem($0, in: folder.name) }
             context.bucket.forEachFile(in: folder.name, after: start, { names.append($0.name) }, then: done)
         }

@@ -91,7 +91,7 @@ struct TermOpening {
                 cipher: settings.cipher)
             next(.success(Plan(chain: try ArchiveChain(label, cipher: settings.cipher))))
         }
-        context.runEach(of: [ArchiveNames.notes, ArchiveNames.data], then: listed) { folder, done in
+        context.scheduler.runEach(of: [ArchiveNames.notes, ArchiveNames.data], then: listed) { folder, done in
             let found: ArchiveCompletion<[BucketFile]> = unlessFailed(done) { files in
                 let isEmpty = files.allSatisfy { ArchiveNames.number(in: $0.name) == nil }
                 done(isEmpty ? .success(()) : .failure(.remnants))

@@ -1,3 +1,4 @@
+import GroupSnapshots
 import PlantedBugs
 import StateMachines
 
@@ -20,7 +21,7 @@ final class FileSweep {
     func run(then next: @escaping ArchiveCompletion<Int>) {
         let folders = [ArchiveNames.notes, ArchiveNames.points, ArchiveNames.data]
         let swept: ArchiveCompletion<Void> = { result in next(result.map { self.keptBytes }) }
-        context.runEach(of: folders[...], then: swept) { self.sweep($0, after: nil, then: $1) }
+        context.scheduler.runEach(of: folders[...], then: swept) { self.sweep($0, after: nil, then: $1) }
     }
 
     private func sweep(_ folder: String, after name: String?, then next: @escaping ArchiveCompletion<Void>) {
@@ -50,7 +51,7 @@ final class FileSweep {
     private func delete(_ names: [String], then next: @escaping ArchiveCompletion<Void>) {
         guard !names.isEmpty else { return next(.success(())) }
         let labelled: ArchiveCompletion<ByteBuffer> = unlessFailed(next) { [context] _ in
-            context.runEach(of: names[...], then: next) { context.bucket.delete($0, then: $1) }
+            context.scheduler.runEach(of: names[...], then: next) { context.bucket.delete($0, then: $1) }
         }
         context.bucket.getExisting(chain.checkpoint.label.name, then: labelled)
     }

@@ -1,3 +1,4 @@
+import GroupSnapshots
 import PlantedBugs
 import StateMachines
 
@@ -46,7 +47,7 @@ final class Housekeeper {
     /// Begins to delete the files of failed attempts. Those that it leaves go with the point of their number.
     func discard(_ names: [String]) {
         guard let done = begin(.leftovers) else { return }
-        context.runEach(of: names[...], then: done) { self.context.bucket.delete($0, then: $1) }
+        context.scheduler.runEach(of: names[...], then: done) { self.context.bucket.delete($0, then: $1) }
     }
 
     /// Begins the work that is due, for a chain whose note is in the bucket.
