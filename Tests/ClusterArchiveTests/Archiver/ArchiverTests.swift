@@ -84,6 +84,18 @@ import Testing
         #expect(note.heldUntil > note.newest.time)
     }
 
+    @Test func `a survey does not turn a quiet time into an outage`() throws {
+        cluster.settings.limits.noteInterval = .seconds(60)
+        cluster.settings.limits.surveyInterval = .milliseconds(700)
+        cluster.start()
+        cluster.run(20)
+        let time = cluster.scheduler.time.wall - 1000
+        try cluster.work(for: 2)
+        let archive = try cluster.open()
+        let chosen = try cluster.wait { ChosenPoint.choose(for: .everything, at: time, in: archive, then: $0) }
+        #expect(chosen.shortfall == nil)
+    }
+
     @Test func `two active archivers depose each other ever more rarely`() throws {
         cluster.start()
         cluster.settings.nodeName = "n2"

@@ -111,6 +111,8 @@ final class ActiveArchiver {
     private func begin(_ plan: TermOpening.Plan, then next: @escaping ArchiveCompletion<Void>) {
         if plan.isNew { stop() }
         var first = plan.chain
+        // The logbook lacks the confirmations since the last note.
+        if let chain, chain.newest == first.newest { first.checkpoint.heldUntil = chain.checkpoint.heldUntil }
         housekeeper?.record(in: &first.checkpoint)
         let restored: ArchiveCompletion<Void> = unlessFailed(next) { [self, first] _ in
             chain = first
