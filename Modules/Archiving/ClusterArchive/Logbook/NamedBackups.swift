@@ -21,7 +21,6 @@ package struct NamedBackups {
 
     package static let countLimit: Int = 1000
     package static let detailBytes: Int = 64 << 10
-    private static let nameBytes: Int = 255
 
     private let logbook: Logbook
     private let limit: Int
@@ -33,12 +32,6 @@ package struct NamedBackups {
 
     /// Asks for a backup. Gives `false` if there are too many.
     package func add(_ order: BackupOrder, details: ByteBuffer, then next: @escaping ArchiveCompletion<Bool>) {
-        guard max(order.name.utf8.count, order.tableName.utf8.count) <= Self.nameBytes,
-            details.readableBytes <= Self.detailBytes
-        else {
-            let reason = "a backup's names may have \(Self.nameBytes) bytes, and its details \(Self.detailBytes)"
-            return logbook.scheduler.complete(next, with: .failure(ArchiveFailure(.invalid, reason)))
-        }
         logbook.write(addition(of: order, details: details)) { next($0.map { $0 != .overQuota }) }
     }
 

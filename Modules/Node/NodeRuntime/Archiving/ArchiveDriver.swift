@@ -41,7 +41,7 @@ final class ArchiveDriver: Sendable {
             let election = ArchiverElection(of: archiver) {
                 ArchiverChoice(in: node.control.publishedView.withLock { $0 })
             } changed: { role in
-                self.observer.note(role)
+                self.observer.noteNewRole()
                 self.tableBackups.note(role)
             }
             election.run()

@@ -8,7 +8,6 @@ import Synchronization
 /// Logs and counts what a node's archiver does, and keeps its problem for the status. Any thread may use it.
 final class ArchiverObserver: Sendable {
     private struct State {
-        var role: Archiver.Role = .off
         var problem: HealthProblem?
         /// Whether the log says that this node makes points, and has no later problem.
         var isAnnounced: Bool = false
@@ -25,13 +24,10 @@ final class ArchiverObserver: Sendable {
         self.observers = observers
     }
 
-    var role: Archiver.Role { state.withLock { $0.role } }
     var problem: HealthProblem? { state.withLock { $0.problem } }
 
     /// Logs nothing, because the role goes round while the place is away.
-    func note(_ role: Archiver.Role) {
-        state.withLock { $0 = State(role: role, problem: $0.problem) }
-    }
+    func noteNewRole() { state.withLock { $0.isAnnounced = false } }
 
     func note(_ event: ArchiverEvent, at now: Instant) {
         let logger = observers.log?.logger
