@@ -21,6 +21,15 @@ import Testing
             ], after: "SourceTableName:'books',TargetTableName:'copy',")
     }
 
+    @Test func `a restore reads its source, and writes its target`() throws {
+        let call = try DynamoCall(
+            operation: "RestoreTableToPointInTime",
+            body: ByteBuffer(string: #"{"SourceTableName":"books","TargetTableName":"copy"}"#),
+            from: DynamoCall.Origin(caller: "", isRetry: false, region: "north", host: "node:1"))
+        let wanted = [DynamoCall.Access(table: "books", reads: true), DynamoCall.Access(table: "copy", writes: true)]
+        #expect(call.accesses == wanted)
+    }
+
     @Test func `settings have the second format only while they need it`() throws {
         var settings = TableSettings()
         let first = Array(settings.packed.readableBytesView)

@@ -111,6 +111,7 @@ import Testing
         for time in [nil, .age(30_000)] as [PastTime?] {
             let found = try await search(at: 400_000) { try await $0.point(for: [.everything], at: time) }
             #expect(found.report.number == 2 && found.report.olderBecause == nil)
+            #expect(found.keepsExpiry == (time == nil))
         }
         for (now, time) in [(400_000, 400_001), (500_000, 420_001)] as [(UInt64, UInt64)] {
             let failure = await #expect(throws: CommandFailure.self) {

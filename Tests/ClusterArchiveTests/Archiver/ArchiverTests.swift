@@ -169,6 +169,44 @@ import Testing
         try cluster.judge()
     }
 
+    @Test func `a feed that fails after its first page is read again from the start`() throws {
+        cluster.start()
+        cluster.stop()
+        try cluster.write("1", to: 0..<12)
+        var count = 0
+        cluster.keys.willAnswer = { [unowned keys = cluster.keys] in
+            count += 1
+            if count == 2 { keys.silentMembers = 2 }
+        }
+        cluster.start()
+        cluster.heal()
+        cluster.run(5)
+        try cluster.judge()
+    }
+
+    @Test func `the next archiver has the pins of a confirmation`() throws {
+        cluster.settings.limits.noteInterval = .seconds(60)
+        cluster.start()
+        for value in ["1", nil] { try cluster.set("job", to: value, in: "db") }
+        cluster.run(2)
+        cluster.stop()
+        cluster.start()
+        #expect(cluster.breaks == 0)
+    }
+
+    @Test func `new settings of a table get a point`() throws {
+        cluster.start()
+        let count = cluster.names(in: "points").count
+        let edit = TableRequest.edit("orders") { old throws(TableError) in
+            guard var table = old else { throw TableError(.notFound, "no table") }
+            table.settings = ByteBuffer(string: "tags")
+            return table
+        }
+        _ = try cluster.groups.tables.perform(edit).get()
+        cluster.run(2)
+        #expect(cluster.names(in: "points").count == count + 1)
+    }
+
     @Test func `a table that stays damaged costs no other table, and no uploads`() throws {
         try cluster.create("users")
         cluster.start()

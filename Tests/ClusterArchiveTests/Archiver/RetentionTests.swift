@@ -80,6 +80,8 @@ import Testing
         cluster.run(2)
         try cluster.work(for: 25)
         #expect(try cluster.restore(cluster.open().index.latestWhole?.number) == before)
+        let window = try #require(try cluster.report().status?.window)
+        #expect(window.upperBound < cluster.scheduler.time.wall - 25_000)
     }
 
     @Test func `a jump of the clocks retires the window only gradually`() throws {
