@@ -58,6 +58,21 @@ import Testing
         #expect(data.isDisjoint(with: cluster.names(in: "data")))
     }
 
+    @Test func `each table gets a new base, even if rounds begin faster than they end`() throws {
+        for number in 0..<40 { try cluster.create("table\(number)") }
+        cluster.settings.limits.pointWeight = 1 << 20
+        cluster.start()
+        let count = cluster.names(in: "points").count
+        for step in 0..<400 {
+            try cluster.set("0", to: "\(step)", in: "db")
+            cluster.scheduler.run(for: .milliseconds(10))
+        }
+        let archive = try cluster.open()
+        let last = try #require(archive.index.points.last)
+        let manifest = try cluster.wait { archive.manifest(of: last.number, then: $0) }
+        #expect(manifest.firstNeededPoint > count)
+    }
+
     @Test func `partial points never retire a whole one`() throws {
         cluster.start()
         let before = cluster.state
@@ -65,6 +80,8 @@ import Testing
         cluster.run(2)
         try cluster.work(for: 25)
         #expect(try cluster.restore(cluster.open().index.latestWhole?.number) == before)
+        let window = try #require(try cluster.report().status?.window)
+        #expect(window.upperBound < cluster.scheduler.time.wall - 25_000)
     }
 
     @Test func `a jump of the clocks retires the window only gradually`() throws {
@@ -77,6 +94,17 @@ import Testing
         #expect(try cluster.open().index.points.count < 20)
     }
 
+    @Test func `points age although each archiver searches only once`() throws {
+        cluster.settings.retention = .seconds(24)
+        cluster.settings.limits.retirementInterval = .seconds(600)
+        for _ in 0..<8 {
+            cluster.start()
+            try cluster.work(for: 2)
+            cluster.stop()
+        }
+        #expect(try cluster.open().index.oldestPoint > 1)
+    }
+
     @Test func `nothing is deleted until its note is in the bucket`() throws {
         cluster.settings.limits.noteInterval = .seconds(3600)
         cluster.settings.limits.roundWeight = 0
@@ -85,6 +113,20 @@ import Testing
         cluster.failBucket { if case .put(let name) = $0 { name.hasPrefix("notes") } else { false } }
         try cluster.work(for: 15)
         try cluster.judgePoints()
+    }
+
+    @Test func `old files go while the place has no room for a point`() throws {
+        cluster.start()
+        try cluster.work(for: 10)
+        cluster.run(1)
+        let first = try #require(cluster.names(in: "data").first)
+        cluster.failBucket { [store = cluster.bucket.store] call in
+            guard case .put(let name) = call else { return false }
+            return name.hasPrefix("data") && store.files[first] != nil
+        }
+        try cluster.write("last")
+        cluster.run(30)
+        try cluster.judge()
     }
 
     @Test func `points go on while deletes fail`() throws {

@@ -63,7 +63,10 @@ final class ActiveArchiver {
             return open(then: next)
         }
         housekeeper?.tend(chain)
-        if rows[.backupsVersion] != ordersVersion {
+        if isFailing, let start = housekeeper?.windowStart, chain.hasPoints(before: start) {
+            // The place may be full, and have room for a point only after old files have gone.
+            save(chain, then: next)
+        } else if rows[.backupsVersion] != ordersVersion {
             readOrders(then: next)
         } else if rows[.pointOrder] != rows[.pointAnswer] {
             // Readers learn of a confirmation only from a note.
@@ -108,6 +111,8 @@ final class ActiveArchiver {
     private func begin(_ plan: TermOpening.Plan, then next: @escaping ArchiveCompletion<Void>) {
         if plan.isNew { stop() }
         var first = plan.chain
+        // The logbook lacks the confirmations since the last note.
+        if let chain, chain.newest == first.newest { first.checkpoint.heldUntil = chain.checkpoint.heldUntil }
         housekeeper?.record(in: &first.checkpoint)
         let restored: ArchiveCompletion<Void> = unlessFailed(next) { [self, first] _ in
             chain = first
@@ -153,8 +158,8 @@ final class ActiveArchiver {
         var following = outcome.chain
         following.settle(orders)
         let point = following.newest == parent.newest ? nil : following.newest
-        // The first confirmation gets a note, so that a reader would miss the last manifest.
-        if point == nil, following.note?.newest != following.newest { timetable.note = context.now }
+        // The first confirmation gets a note, from which a reader learns that the last point has all writes.
+        if point == nil, !following.hasNotedConfirmation { timetable.note = context.now }
         let saved: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
             let kept = outcome.chain.checkpoint.origin.pins
             if let old = parent.checkpoint.origin.pins { context.snapshots.release(old, keeping: kept) {} }

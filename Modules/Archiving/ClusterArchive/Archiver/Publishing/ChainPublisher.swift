@@ -6,9 +6,6 @@ import TableItems
 
 /// Takes a chain into the logbook, then into the bucket, and then into the status.
 final class ChainPublisher {
-    /// The intervals without a point or a confirmation after which points count as stopped.
-    private static let overdueIntervals: Int = 3
-
     /// The version of the logbook that the next write expects. It is random, so none returns after a loss.
     var version: ByteBuffer?
     private let context: ArchiverContext
@@ -29,7 +26,9 @@ final class ChainPublisher {
         }
         let committed: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
             if PlantedBug.statusPrecedesFiles.isPlanted { announce(chain) { _ in } }
-            context.runEach(of: files[...], then: stored) { self.context.bucket.put($0.bytes, as: $0.name, then: $1) }
+            context.scheduler.runEach(of: files[...], then: stored) {
+                self.context.bucket.put($0.bytes, as: $0.name, then: $1)
+            }
         }
         commit(chain, then: committed)
     }
@@ -47,7 +46,7 @@ final class ChainPublisher {
     /// Puts the files of a committed chain that are missing or damaged. To test the bucket, it puts all of them.
     func putBack(_ chain: ArchiveChain, testsBucket: Bool, then next: @escaping ArchiveCompletion<Void>) {
         let bucket = context.bucket
-        context.runEach(of: chain.files[...], then: next) { file, done in
+        context.scheduler.runEach(of: chain.files[...], then: next) { file, done in
             let found: ArchiveCompletion<ByteBuffer?> = unlessFailed(done) { bytes in
                 if bytes == file.bytes { done(.success(())) } else { bucket.put(file.bytes, as: file.name, then: done) }
             }
@@ -99,7 +98,7 @@ final class ChainPublisher {
         status.newest = chain.newest
         status.heldUntil = chain.newest?.time ?? 0
         if let note = chain.note, note.newest == chain.newest { status.heldUntil = note.heldUntil }
-        let patience = context.settings.interval * Self.overdueIntervals + context.limits.noteInterval * 2
+        let patience = context.limits.patience(at: context.settings.interval)
         status.overdueAt = min(chain.checkpoint.heldUntil, context.scheduler.time.wall) + patience.wholeMilliseconds
         status.oldestTime = chain.checkpoint.oldestTime
         status.whole = chain.checkpoint.whole
