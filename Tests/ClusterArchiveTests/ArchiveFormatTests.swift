@@ -64,10 +64,6 @@ struct ArchiveFormatTests {
         #expect(try content(of: manifest.file) == content(of: sample.choose().manifest.file))
     }
 
-    @Test func aBaseMayEndBeforeItsChanges() throws {
-        #expect(try PartBase(packed: ByteBuffer(bytes: [6, 1, 1, 0, 0, 0, 0])) == PartBase(at: 1))
-    }
-
     @Test func eachBaseCountsItsOwnChanges() throws {
         let archive = try SampleArchive()
         try archive.addBases()

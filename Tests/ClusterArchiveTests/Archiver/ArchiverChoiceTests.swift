@@ -94,7 +94,7 @@ private final class Electorate {
 
     @Test func `a node that has started again without the setting is passed over`() throws {
         let nodes = try Electorate()
-        let queue = nodes.members.map { ArchiverCandidate(node: $0.id, bootID: 1, turn: 1) }
+        let queue = nodes.members.map { ArchiverCandidate(node: $0.id, bootID: 1, turn: 1, place: "/a") }
         #expect(nodes.choice(at: 1).role(given: queue) == .passive)
         nodes.bootIDs[0] = 2
         #expect(nodes.choice(at: 1).role(given: queue) == .active)

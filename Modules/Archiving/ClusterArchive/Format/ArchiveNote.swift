@@ -32,7 +32,7 @@ package struct ArchiveNote: ArchiveRecord {
         oldestPoint = try fields.unpack()
         firstKeptPoint = try fields.unpack()
         backups = try fields.unpack()
-        if fields.readableBytes > 0 { gaps = try fields.unpack() }
+        gaps = try fields.unpack()
         let last = newest.number
         guard 1 <= firstKeptPoint, firstKeptPoint <= oldestPoint, oldestPoint <= last,
             backups.allSatisfy({ $0.point <= last })

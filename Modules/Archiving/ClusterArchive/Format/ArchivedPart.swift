@@ -66,10 +66,8 @@ package struct PartBase: ArchiveRecord {
         rowBytes = try fields.unpack()
         storedBytes = try fields.unpack()
         cursor = try fields.unpack()
-        if fields.readableBytes > 0 {
-            changeCount = try fields.unpack()
-            changeBytes = try fields.unpack()
-        }
+        changeCount = try fields.unpack()
+        changeBytes = try fields.unpack()
         guard 1 <= firstPoint, firstPoint <= lastPoint else { throw .invalid("range of a base") }
     }
 

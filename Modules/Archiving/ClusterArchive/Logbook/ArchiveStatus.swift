@@ -24,7 +24,7 @@ package struct LogbookReport: Equatable, Sendable {
 
     /// Returns the different values of that setting.
     package func places(of members: [Member]) -> [String] {
-        Set(candidates(among: members).compactMap(\.place)).sorted()
+        Set(candidates(among: members).map(\.place)).sorted()
     }
 
     private func candidates(among members: [Member]) -> [ArchiverCandidate] {
@@ -86,7 +86,7 @@ package struct ArchiveStatus: ArchiveRecord {
         unfinishedBases = try fields.unpack()
         copiedBytes = try fields.unpack()
         storedBytes = try fields.unpack()
-        if fields.readableBytes > 0 { gapCount = try fields.unpack() }
+        gapCount = try fields.unpack()
     }
 
     package func encode(fields: inout ByteBuffer) {

@@ -8,7 +8,7 @@ package struct ArchiverCandidate: ArchiveRecord {
     /// Its position in the queue. The lowest is the first.
     let turn: UInt64
     /// Its setting `--archive`.
-    var place: String?
+    let place: String
 
     var key: ByteBuffer {
         var bytes = LogbookTag.candidate.key(of: node.high)
@@ -22,7 +22,7 @@ extension ArchiverCandidate {
         node = try NodeID(high: fields.unpack(), low: fields.unpack())
         bootID = try fields.unpack()
         turn = try fields.unpack()
-        if fields.readableBytes > 0 { place = try String?(decoding: &fields) }
+        place = try fields.unpack()
     }
 
     package func encode(fields: inout ByteBuffer) { fields.pack(node.high, node.low, bootID, turn, place) }
