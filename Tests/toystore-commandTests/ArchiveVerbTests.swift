@@ -135,19 +135,17 @@ import Testing
         #expect(repaired.text.contains(#/plain keys +damaged /#) && repaired.complaint.contains("not its last point"))
     }
 
-    @Test func `the variable's key is read only for an encrypted archive`() async throws {
-        struct Unsealed: Cipher {
-            func seal(_ bytes: ByteBuffer, context: ByteBuffer) -> ByteBuffer { bytes }
-            func open(_ sealed: ByteBuffer, context: ByteBuffer) -> ByteBuffer? { sealed }
-        }
-        let environment = ["TOYSTORE_ARCHIVE_KEY_FILE": folder.path + "/absent"]
+    #if TLS
+    @Test func `with the variable's key, an archive without encryption is refused`() async {
+        let path = folder.path + "/key"
+        let environment = ["TOYSTORE_ARCHIVE_KEY_FILE": path]
+        let absent = await toystoreProgram(["archive", folder.path], environment: environment)
+        #expect(absent.status == .usage && absent.complaint.contains("TOYSTORE_ARCHIVE_KEY_FILE: "))
+        #expect(await toystoreProgram(["secret", path]).status == .success)
         let plain = await toystoreProgram(["archive", folder.path], environment: environment)
-        #expect(plain.status == .success && plain.complaint.contains("is not used"), "\(plain.complaint)")
-        let label = try ArchiveLabel(id: 9, clusterID: 1, clusterName: "shop", cipher: Unsealed()).file()
-        try folder.put(label.bytes, as: label.name)
-        let encrypted = await toystoreProgram(["archive", folder.path], environment: environment)
-        #expect(encrypted.status == .usage && encrypted.complaint.contains("TOYSTORE_ARCHIVE_KEY_FILE: "))
+        #expect(plain.status == .usage && plain.complaint.contains("unset TOYSTORE_ARCHIVE_KEY_FILE"))
     }
+    #endif
 
     @Test func `the backup of a standby is refused before it creates a directory`() async throws {
         try await StoringNode.run { node in

@@ -9,20 +9,14 @@ struct ArchiveOptions: ParsableArguments {
         completion: .file())
     var archiveKeyFile: String?
 
-    /// Returns the key of the variable. That may be meant for another archive, so it is read only for an encrypted one.
-    static func defaultKey(on console: Console) -> ArchiveReader.DefaultKey? {
+    func cipher(on console: Console) throws(ArchiveFailure) -> (any Cipher)? {
+        if let archiveKeyFile { return try ArchiveKey.cipher(fromFile: archiveKeyFile) }
         let variable = "TOYSTORE_ARCHIVE_KEY_FILE"
         guard let path = console.environment[variable], !path.isEmpty else { return nil }
-        return { label in
-            guard label.isEncrypted else {
-                console.remark("the archive is not encrypted, so \(variable) is not used\n")
-                return .success(nil)
-            }
-            do {
-                return .success(try ArchiveKey.cipher(fromFile: path))
-            } catch {
-                return .failure(ArchiveFailure(.wrongKey, "\(variable): \(error)"))
-            }
+        do throws(ArchiveFailure) {
+            return try ArchiveKey.cipher(fromFile: path)
+        } catch {
+            throw ArchiveFailure(error.kind, "\(variable): \(error)")
         }
     }
 
@@ -36,10 +30,9 @@ struct ArchiveOptions: ParsableArguments {
         let result: Result<Value, CommandFailure>
         do {
             let bucket = try place.bucket(for: .reading, environment: console.environment, on: loop)
-            let cipher = try archiveKeyFile.map { try ArchiveKey.cipher(fromFile: $0) }
-            let defaultKey = Self.defaultKey(on: console)
+            let cipher = try self.cipher(on: console)
             let reader: JobLoop.Held<ArchiveReader> = try await loop.holdResult {
-                ArchiveReader.open(bucket, cipher: cipher, defaultKey: defaultKey, scheduler: loop, then: $0)
+                ArchiveReader.open(bucket, cipher: cipher, scheduler: loop, then: $0)
             }
             let label = try await loop.read { reader.value.label }
             let archive = OpenArchive(

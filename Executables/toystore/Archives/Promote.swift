@@ -37,7 +37,7 @@ struct Promote: Verb, Sendable {
         console.ifInterrupted(say: "Run the command again.")
         let outcome: Promotion.Outcome = try await cluster.withMembers(on: console, to: Self.purpose) { links in
             try links.require(.snapshots, to: Self.purpose)
-            let cipher = try archive.archiveKeyFile.map { try ArchiveKey.cipher(fromFile: $0) }
+            let cipher = try archive.cipher(on: console)
             return try await console.interruption.delaying { try await promote(through: links, cipher, on: console) }
         }
         let report = PromotionReport(outcome.record, setback: outcome.setback, unconfirmed: outcome.unconfirmed)
@@ -54,8 +54,7 @@ struct Promote: Verb, Sendable {
         do {
             let outcome = try await loop.run { (next: @escaping FollowCompletion<Promotion.Outcome>) in
                 let source = PromotionSource(
-                    cipher: cipher, defaultKey: ArchiveOptions.defaultKey(on: console),
-                    scratch: scratch.bucket(on: loop), isRequired: place != nil
+                    cipher: cipher, scratch: scratch.bucket(on: loop), isRequired: place != nil
                 ) {
                     Self.bucket(at: place ?? $0, on: loop, console: console)
                 }

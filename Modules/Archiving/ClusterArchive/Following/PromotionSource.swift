@@ -11,15 +11,10 @@ package struct PromotionSource {
     /// Whether the promotion is refused even if the archive is gone.
     let isRequired: Bool
     private let cipher: (any Cipher)?
-    private let defaultKey: ArchiveReader.DefaultKey?
     private let locate: Locate
 
-    package init(
-        cipher: (any Cipher)?, defaultKey: ArchiveReader.DefaultKey? = nil, scratch: any Bucket, isRequired: Bool,
-        locate: @escaping Locate
-    ) {
+    package init(cipher: (any Cipher)?, scratch: any Bucket, isRequired: Bool, locate: @escaping Locate) {
         self.cipher = cipher
-        self.defaultKey = defaultKey
         self.scratch = scratch
         self.isRequired = isRequired
         self.locate = locate
@@ -45,9 +40,7 @@ package struct PromotionSource {
     }
 
     private func read(_ place: any Bucket, with link: StandbyLink, then next: @escaping Opened) {
-        ArchiveReader.open(
-            place, cipher: cipher, defaultKey: defaultKey, scheduler: link.scheduler, limits: link.limits.files
-        ) { opened in
+        ArchiveReader.open(place, cipher: cipher, scheduler: link.scheduler, limits: link.limits.files) { opened in
             switch opened {
             case .success(let archive):
                 next(.success(archive), archive.index.latestWhole?.number)

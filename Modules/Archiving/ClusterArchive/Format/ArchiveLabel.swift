@@ -46,7 +46,9 @@ package struct ArchiveLabel: ArchiveRecord {
             throw ArchiveFailure(.wrongKey, "the archive is encrypted: give its key with --archive-key-file")
         case (nil, .some):
             throw ArchiveFailure(
-                .wrongKey, "the archive is not encrypted: leave out --archive-key-file, or use another place")
+                .wrongKey,
+                "the archive is not encrypted, but a key is given: if you expect no encryption, leave out "
+                    + "--archive-key-file, and run unset TOYSTORE_ARCHIVE_KEY_FILE")
         case (let check?, let cipher?) where cipher.open(check, context: Self.keyContext(of: id)) != clusterName.packed:
             throw ArchiveFailure(
                 .wrongKey, "the archive is encrypted with another key: give that one with --archive-key-file")

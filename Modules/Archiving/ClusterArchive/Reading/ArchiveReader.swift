@@ -3,9 +3,6 @@ import StateMachines
 
 /// An open archive. It only reads, and an archiver may add and retire files meanwhile.
 package final class ArchiveReader {
-    /// Returns the key for an archive if none was given. An archive without encryption must get none.
-    package typealias DefaultKey = @Sendable (ArchiveLabel) -> Result<(any Cipher)?, ArchiveFailure>
-
     package let label: ArchiveLabel
     /// The points as of the last ``refresh(then:)``.
     package private(set) var index: PointIndex = PointIndex()
@@ -18,7 +15,7 @@ package final class ArchiveReader {
 
     /// Checks the label and the key, and lists the points.
     package static func open(
-        _ place: any Bucket, cipher: (any Cipher)?, defaultKey: DefaultKey? = nil, scheduler: any Scheduler,
+        _ place: any Bucket, cipher: (any Cipher)?, scheduler: any Scheduler,
         limits: ArchiveFileLimits = ArchiveFileLimits(), then next: @escaping ArchiveCompletion<ArchiveReader>
     ) {
         let bucket = RetryingBucket(place, scheduler: scheduler, limits: limits)
@@ -26,9 +23,7 @@ package final class ArchiveReader {
             guard let label else {
                 throw ArchiveFailure(.inaccessible, "the place has no archive: give the one of the nodes' --archive")
             }
-            var key = cipher
-            if key == nil, let defaultKey { key = try defaultKey(label).get() }
-            let codec = try label.codec(with: key)
+            let codec = try label.codec(with: cipher)
             let source = FileSource(bucket: bucket, codec: codec, scheduler: scheduler, limits: limits)
             let archive = ArchiveReader(label: label, source: source)
             archive.refresh { next($0.map { archive }) }
