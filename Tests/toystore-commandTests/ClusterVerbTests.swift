@@ -117,6 +117,8 @@ import Testing
         #expect(StatusReport(status).text(for: Screen()).contains(lines))
         status.archive?.window?.gaps = 1
         #expect(StatusReport(status).text(for: Screen()).contains(lines + ", with gaps"))
+        status.archive?.bases = ArchiveSummary.Bases(unfinished: 2, copiedBytes: 3 << 20)
+        #expect(StatusReport(status).text(for: Screen()).contains("\nbases: 2 unfinished, 3.0 MiB copied\n"))
         status.standby = StandbySummary()
         status.standby?.lagSeconds = 67
         status.standby?.followerHeard = false

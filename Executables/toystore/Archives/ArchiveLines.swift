@@ -9,8 +9,11 @@ extension ArchiveSummary {
         }
         let parts: [String?] = [place, archiver.map { "by \($0)" }, size, point ?? "no point is known"]
         let gaps: String = (window?.gaps ?? 0) > 0 ? ", with gaps that toystore archive lists" : ""
-        return "archive: \(parts.compactMap(\.self).joined(separator: ", "))\n"
-            + (window.map { "window: \($0.from) to \($0.to)\(gaps)\n" } ?? "")
+        let span: String = window.map { "window: \($0.from) to \($0.to)\(gaps)\n" } ?? ""
+        let progress: String? = bases.map {
+            "bases: \($0.unfinished) unfinished, \(Quantity.bytes(UInt64(clamping: $0.copiedBytes))) copied\n"
+        }
+        return "archive: \(parts.compactMap(\.self).joined(separator: ", "))\n\(span)\(progress ?? "")"
     }
 }
 

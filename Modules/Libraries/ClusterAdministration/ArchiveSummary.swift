@@ -31,12 +31,25 @@ package struct ArchiveSummary: Hashable, Sendable, Codable {
         }
     }
 
+    package struct Bases: Hashable, Sendable, Codable {
+        package let unfinished: Int
+        /// The size of the rows in all bases, before compression.
+        package let copiedBytes: Int
+
+        package init(unfinished: Int, copiedBytes: Int) {
+            self.unfinished = unfinished
+            self.copiedBytes = copiedBytes
+        }
+    }
+
     package var place: String?
     /// The name of the member that has last archived.
     package var archiver: String?
     /// The times of the first and the last state that can be restored whole.
     package var window: Window?
     package var lastPoint: Point?
+    /// The progress while something has no complete base.
+    package var bases: Bases?
     /// Whether points have stopped.
     package var overdue: Bool = false
     package var bytes: Int?

@@ -119,6 +119,22 @@ private final class Electorate {
         #expect(ended == ArchiveHealth.Verdict())
     }
 
+    @Test func `the first bases are shown while they advance`() throws {
+        let cluster = try ArchivedCluster()
+        try cluster.write("1", to: 0..<40)
+        cluster.start(as: .passive).role = .active
+        var health = ArchiveHealth(place: "/a")
+        var readings: [ArchiveSummary.Bases?] = []
+        for _ in 0..<150 {
+            cluster.scheduler.run(for: .milliseconds(20))
+            health.receive(.logbook(try cluster.report()))
+            readings.append(health.judge(as: .ordinary, with: [], at: 0).archive?.bases)
+        }
+        let sizes: [Int] = readings.compactMap { $0?.copiedBytes }
+        #expect(sizes == sizes.sorted() && sizes.first != sizes.last, "\(sizes)")
+        #expect(readings[149] == nil)
+    }
+
     @Test func `an archive that never begins becomes overdue`() {
         var health = ArchiveHealth(place: "/a")
         let times: [UInt64] = [1000, 100_000, 200_000]

@@ -162,7 +162,7 @@ import Testing
         cluster.run(10)
         #expect(cluster.names(in: "points").count == count + 1)
         #expect(archiver.problem != nil)
-        #expect(try cluster.report().status?.partialParts == ["the plain keys", "database 0", "the table orders"])
+        #expect(try cluster.restore().keys.sorted() == ["tokens"])
         cluster.heal()
         cluster.run(3)
         #expect(cluster.breaks == 0)

@@ -49,13 +49,11 @@ import Testing
         status.heldUntil = 4
         status.overdueAt = 5
         status.oldestTime = 6
-        status.partialParts = ["c"]
-        status.partialCount = 7
         status.unfinishedBases = 8
         status.copiedBytes = 9
         status.storedBytes = 10
         status.gapCount = 11
-        try expect(status, is: "48 1 97 1 98 1 2 #3 0 #4 #5 #6 0 1 1 99 7 8 9 10 11")
+        try expect(status, is: "44 1 97 1 98 1 2 #3 0 #4 #5 #6 0 8 9 10 11")
 
         var order = BackupOrder(id: 1, name: "a", tableID: 2, tableName: "b", time: 3)
         order.tableTime = 4

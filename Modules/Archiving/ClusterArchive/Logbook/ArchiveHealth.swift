@@ -66,6 +66,9 @@ package struct ArchiveHealth: Sendable {
         summary.window = status.window.map(ArchiveSummary.Window.init(milliseconds:))
         summary.window?.gaps = status.gapCount
         summary.bytes = status.storedBytes
+        if status.unfinishedBases > 0 {
+            summary.bases = ArchiveSummary.Bases(unfinished: status.unfinishedBases, copiedBytes: status.copiedBytes)
+        }
         let age = Self.age(of: status.heldUntil, at: time) / 1000
         summary.lastPoint = status.newest.map {
             ArchiveSummary.Point(number: $0.number, time: $0.time, whole: $0.isWhole, ageSeconds: age)

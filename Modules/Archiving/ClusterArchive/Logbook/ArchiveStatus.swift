@@ -45,8 +45,6 @@ extension LogbookReport: ArchiveRecord {
 
 /// What the archiver has last put into the bucket. Times are milliseconds since 1970.
 package struct ArchiveStatus: ArchiveRecord {
-    static let titleLimit: Int = 8
-
     package internal(set) var place: String = ""
     /// The name of the archiver's node.
     package internal(set) var archiver: String = ""
@@ -58,11 +56,9 @@ package struct ArchiveStatus: ArchiveRecord {
     /// The time before which points are retired.
     var oldestTime: UInt64 = 0
     var whole: RestorableSpan?
-    /// The titles of the first few parts that cannot be restored at the newest point, and the number of all.
-    package internal(set) var partialParts: [String] = []
-    package internal(set) var partialCount: Int = 0
-    /// The number of bases in progress, and the size of their rows so far.
+    /// The number of parts without a complete base.
     package internal(set) var unfinishedBases: Int = 0
+    /// The size of the rows that those have so far, and of the bases of the others.
     package internal(set) var copiedBytes: Int = 0
     /// About the size of the manifests and the data files.
     package internal(set) var storedBytes: Int = 0
@@ -81,8 +77,6 @@ package struct ArchiveStatus: ArchiveRecord {
         overdueAt = try fields.unpack()
         oldestTime = try fields.unpack()
         whole = try fields.unpack()
-        partialParts = try fields.unpack()
-        partialCount = try fields.unpack()
         unfinishedBases = try fields.unpack()
         copiedBytes = try fields.unpack()
         storedBytes = try fields.unpack()
@@ -91,7 +85,7 @@ package struct ArchiveStatus: ArchiveRecord {
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(place, archiver, newest, heldUntil, overdueAt, oldestTime, whole)
-        fields.pack(partialParts, partialCount, unfinishedBases, copiedBytes, storedBytes, gapCount)
+        fields.pack(unfinishedBases, copiedBytes, storedBytes, gapCount)
     }
 
     func window(of span: RestorableSpan?) -> ClosedRange<UInt64>? {

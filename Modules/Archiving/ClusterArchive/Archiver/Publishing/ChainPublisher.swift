@@ -105,12 +105,8 @@ final class ChainPublisher {
         status.gapCount = chain.note?.gaps.count ?? 0
         status.storedBytes = chain.checkpoint.storedBytes
         let parts = chain.manifest?.parts ?? []
-        let partial = parts.filter { !$0.isRestorable }
-        status.partialParts = partial.prefix(ArchiveStatus.titleLimit).map(\.title)
-        status.partialCount = partial.count
-        let bases = parts.compactMap(\.nextBase)
-        status.unfinishedBases = bases.count
-        status.copiedBytes = bases.reduce(0) { $0 + $1.rowBytes }
+        status.unfinishedBases = parts.count { $0.base == nil }
+        status.copiedBytes = parts.compactMap { $0.base ?? $0.nextBase }.reduce(0) { $0 + $1.rowBytes }
         return status
     }
 }
