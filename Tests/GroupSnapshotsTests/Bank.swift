@@ -142,7 +142,7 @@ final class Bank {
         return whole
     }
 
-    private func all(
+    func all(
         in snapshot: Snapshot, _ job: (SnapshotReader, ByteBuffer, @escaping SnapshotCompletion<SnapshotRows>) -> Void
     ) throws -> [ChangedRow] {
         var rows: [ChangedRow] = []

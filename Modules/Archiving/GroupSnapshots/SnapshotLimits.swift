@@ -12,7 +12,7 @@ package struct SnapshotLimits: Sendable {
     package var longestPause: Duration = .seconds(4)
     /// The weight of the rows at which a read ends, because clients wait while it runs.
     package var batchBytes: Int = 256 << 10
-    /// The shards whose changes are read at a time.
+    /// The shards whose changes are read at a time. The reads of a slice share the weight of as many batches.
     package var shardsInFlight: Int = 8
 
     package init() {}

@@ -11,6 +11,9 @@ package struct SnapshotReader {
         let next: ByteBuffer?
     }
 
+    /// The most shards that a slice reads at once.
+    private static let sliceShards: Int = 64
+
     private let snapshot: Snapshot
     private let source: SnapshotSource
 
@@ -34,11 +37,30 @@ package struct SnapshotReader {
 
     /// Reads items of one of the snapshot's tables, from one shard. The first cursor is empty.
     package func rows(of table: Table, from cursor: ByteBuffer, then next: @escaping SnapshotCompletion<SnapshotRows>) {
-        let place = ItemCursor(cursor, in: table.schema)
-        items(of: [table.schema.id], since: nil, at: (place.shard, place.row)) { result in
-            guard let read = result.value(else: next) else { return }
-            let rows = read.rows.filter { $0.item != nil }.map { ChangedRow(key: $0.key, value: $0.item) }
-            next(.success(SnapshotRows(rows: rows, next: place.key(goingOnAt: read.next))))
+        rows(of: table, at: ItemCursor(cursor, in: table.schema), byteLimit: source.limits.batchBytes, then: next)
+    }
+
+    /// Reads like ``rows(of:from:then:)``. If the shard has little of the table, the following ones probably have
+    /// little too, so it also reads many of them at once.
+    package func slice(of table: Table, from cursor: ByteBuffer, then next: @escaping SnapshotCompletion<SnapshotRows>)
+    {
+        let start = ItemCursor(cursor, in: table.schema)
+        let budget = source.limits.shardsInFlight * source.limits.batchBytes
+        rows(of: table, from: cursor) { result in
+            guard let first = result.value(else: next) else { return }
+            let weight: Int = first.rows.reduce(0) { $0 + RangeRead.weight($1.key, $1.value) }
+            let share: Int = max(2 * weight, budget / Self.sliceShards, 1)
+            guard start.beginsShard, share <= source.limits.batchBytes else { return next(result) }
+            let shards = sequence(first: start) { $0.key(goingOnAt: nil).map { ItemCursor($0, in: table.schema) } }
+            source.gather(Array(shards.dropFirst().prefix(budget / share))) { place, done in
+                rows(of: table, at: place, byteLimit: share, then: done)
+            } then: { (later: Result<[SnapshotRows], SnapshotFailure>) in
+                // A failure is reported once the cursor has reached its shard.
+                let batches: [SnapshotRows] = [first] + ((try? later.get()) ?? [])
+                let complete: Int = zip(batches, shards).prefix { $0.0.next == $0.1.key(goingOnAt: nil) }.count
+                let gapless = batches.prefix(complete + 1)
+                next(.success(SnapshotRows(rows: gapless.flatMap(\.rows), next: gapless.last?.next)))
+            }
         }
     }
 
@@ -52,7 +74,7 @@ package struct SnapshotReader {
         guard ids.isEmpty || pins(of: TableGroup.catalogue.name, since: earlier, else: next) != nil else { return }
         let places: [TableChanges.Cursor.Place] = ids.isEmpty ? [] : cursor?.places ?? firstPlaces(since: earlier)
         source.gather(Array(places.prefix(source.limits.shardsInFlight))) { place, done in
-            items(of: ids, since: earlier, at: place, then: done)
+            items(of: ids, since: earlier, at: place, byteLimit: source.limits.batchBytes, then: done)
         } then: { (result: Result<[SettledItems], SnapshotFailure>) in
             next(result.map { TableChanges($0, of: places) })
         }
@@ -113,13 +135,23 @@ package struct SnapshotReader {
             .send(to: group, through: source.groups, then: next)
     }
 
+    private func rows(
+        of table: Table, at place: ItemCursor, byteLimit: Int, then next: @escaping SnapshotCompletion<SnapshotRows>
+    ) {
+        items(of: [table.schema.id], since: nil, at: (place.shard, place.row), byteLimit: byteLimit) { result in
+            guard let read = result.value(else: next) else { return }
+            let rows = read.rows.filter { $0.item != nil }.map { ChangedRow(key: $0.key, value: $0.item) }
+            next(.success(SnapshotRows(rows: rows, next: place.key(goingOnAt: read.next))))
+        }
+    }
+
     private func items(
-        of tables: [UInt64], since earlier: Snapshot?, at place: TableChanges.Cursor.Place,
+        of tables: [UInt64], since earlier: Snapshot?, at place: TableChanges.Cursor.Place, byteLimit: Int,
         then next: @escaping SnapshotCompletion<SettledItems>
     ) {
         let group = TableGroup.shard(place.shard).name
         guard let (own, old) = pins(of: group, since: earlier, else: next) else { return }
-        ShardRead(tables: tables, in: own, since: old, from: place.start, byteLimit: source.limits.batchBytes)
+        ShardRead(tables: tables, in: own, since: old, from: place.start, byteLimit: byteLimit)
             .send(to: group, through: source.groups) { result in
                 if let found = result.value(else: next) { settle(found, of: group, then: next) }
             }

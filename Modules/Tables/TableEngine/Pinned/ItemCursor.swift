@@ -5,11 +5,14 @@ import TableItems
 package struct ItemCursor {
     /// The key from which a ``ShardRead`` begins.
     package let row: ByteBuffer
+    /// Whether it is before all items of its shard. Its key is then at most a hash.
+    package let beginsShard: Bool
     private let sharding: Sharding
 
     /// Creates a cursor from a key without its tag and its space, which is empty at the beginning.
     package init(_ key: ByteBuffer, in schema: TableSchema) {
         row = RowKeys.key(.item, schema.id, rest: key)
+        beginsShard = key.readableBytes <= MemoryLayout<UInt32>.size
         sharding = schema.sharding
     }
 

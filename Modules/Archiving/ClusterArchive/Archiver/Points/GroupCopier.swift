@@ -96,7 +96,7 @@ final class GroupCopier {
         for table in tables {
             let id = PartID.table(table.schema.id)
             point.draft.define(id, name: table.schema.name, definition: table.packed)
-            sliceSources[id] = Self.slices { [reader] in reader.rows(of: table, from: $0, then: $1) }
+            sliceSources[id] = Self.slices { [reader] in reader.slice(of: table, from: $0, then: $1) }
         }
         for id in tableIDs where sliceSources[.table(id)] == nil { point.draft.remove(.table(id)) }
     }
