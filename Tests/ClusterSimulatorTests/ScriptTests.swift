@@ -15,8 +15,8 @@ import Testing
         `a script breaks no rule`(script: .sickMember, seed: seed)
     }
 
-    @Test(arguments: [3, 5, 8, 10] as [UInt64])
-    func `an archive outlasts a takeover, an earlier logbook, random faults and an outage`(seed: UInt64) {
+    @Test(arguments: [3, 5, 8, 10, 11] as [UInt64])
+    func `an archive outlasts a takeover, an earlier logbook, random faults, a backlog and an outage`(seed: UInt64) {
         `a script breaks no rule`(script: .archive, seed: seed)
     }
 }

@@ -22,6 +22,7 @@ final class ArchivedCluster: ArchiverPort {
     let logbook: Logbook
     let bucket: MemoryBucket
     var settings: ArchiverSettings
+    var queryTime: Duration = .milliseconds(3)
     private(set) var tokens: ByteBuffer?
     private(set) var breaks: Int = 0
     private(set) var state: State = ["tokens": [:], "keys": [:], "db": [:]] {
@@ -56,7 +57,7 @@ final class ArchivedCluster: ArchiverPort {
     }
 
     func perform(_ query: KeyQuery, then next: @escaping (QueryAnswer) -> Void) {
-        scheduler.after(.milliseconds(3)) { next(self.keys.answer(query)) }
+        scheduler.after(queryTime) { next(self.keys.answer(query)) }
     }
 
     func observe(_ event: ArchiverEvent) {

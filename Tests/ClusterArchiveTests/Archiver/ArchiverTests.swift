@@ -136,6 +136,35 @@ import Testing
         try cluster.judge()
     }
 
+    @Test func `a backlog of the feed leaves out only the plain keys, and the next archiver goes on with it`() throws {
+        cluster.settings.limits.roundWeight = .max
+        cluster.start()
+        cluster.queryTime = .milliseconds(200)
+        for key in 0..<160 { try cluster.set("\(key)", to: "1", in: "keys") }
+        try cluster.write("2")
+        cluster.run(5)
+        cluster.stop()
+        let others = cluster.state.filter { $0.key != "keys" }
+        #expect(try cluster.restore() == others)
+        cluster.start()
+        cluster.run(4)
+        #expect(cluster.breaks == 0)
+        try cluster.judge()
+    }
+
+    @Test func `points are whole under a load that takes most of the feed's time`() throws {
+        cluster.settings.interval = .seconds(4)
+        cluster.start()
+        let count = cluster.names(in: "points").count
+        cluster.queryTime = .milliseconds(100)
+        for step in 0..<600 {
+            cluster.keys.set("0", to: "\(step)")
+            cluster.scheduler.run(for: .milliseconds(33))
+        }
+        let points = try cluster.open().index.points.dropFirst(count)
+        #expect(points.count >= 4 && points.allSatisfy { $0.isWhole }, "\(points)")
+    }
+
     @Test func `a resync and lost pins begin new bases, which lack the deleted rows`() throws {
         cluster.start()
         cluster.stop()
@@ -169,7 +198,7 @@ import Testing
         try cluster.judge()
     }
 
-    @Test func `a feed that fails after its first page is read again from the start`() throws {
+    @Test func `a feed that fails after its first page keeps that page`() throws {
         cluster.start()
         cluster.stop()
         try cluster.write("1", to: 0..<12)
@@ -179,6 +208,9 @@ import Testing
             if count == 2 { keys.silentMembers = 2 }
         }
         cluster.start()
+        let archive = try cluster.open()
+        let manifest = try cluster.wait { archive.manifest(of: archive.index.points.count, then: $0) }
+        #expect(manifest[.keys]?.base?.changeCount == 4)
         cluster.heal()
         cluster.run(5)
         try cluster.judge()

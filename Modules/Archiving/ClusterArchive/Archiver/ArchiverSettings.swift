@@ -32,6 +32,10 @@ package struct ArchiverSettings: Sendable {
 
     /// The time between points while a base advances.
     var baseInterval: Duration { min(interval, limits.baseInterval) }
+    /// The longest time between two reads of the feed.
+    var feedInterval: Duration { max(feedHistory / 3, baseInterval) }
+    /// How long a point reads the feed: at least as long as its changes took to accumulate.
+    var feedTime: Duration { max(min(interval, feedInterval), limits.feedTime) }
 
     /// Returns the sentence by which any node shows a problem of this one.
     package func describe(_ problem: ArchiveFailure) -> String { "\(nodeName), archiving to \(place): \(problem)" }
@@ -44,6 +48,8 @@ package struct ArchiverLimits: Sendable {
     /// The time between two looks at the orders in the logbook.
     package var pollInterval: Duration = .seconds(2)
     package var baseInterval: Duration = .seconds(10)
+    /// The least time for the feed in a point. It must be well below the shortest gap.
+    package var feedTime: Duration = .seconds(15)
     package var noteInterval: Duration = .seconds(60)
     /// The time between two comparisons of the place with the logbook.
     package var surveyInterval: Duration = .seconds(300)
@@ -76,6 +82,7 @@ package struct ArchiverLimits: Sendable {
         limits.snapshots.batchBytes = 200
         limits.pollInterval = .milliseconds(500)
         limits.baseInterval = .milliseconds(40)
+        limits.feedTime = .milliseconds(1500)
         limits.noteInterval = .seconds(5)
         limits.surveyInterval = .seconds(15)
         limits.renewalInterval = .seconds(5)

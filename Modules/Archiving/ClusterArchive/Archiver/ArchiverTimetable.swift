@@ -24,11 +24,12 @@ struct ArchiverTimetable {
         var interval = settings.interval
         if outcome.trouble != nil { interval = min(interval, settings.limits.pauses.upperBound) }
         if outcome.hasMoreSlices { interval = settings.baseInterval }
+        if outcome.chain.isFeedBehind { interval = .zero }
         point = outcome.began.advanced(by: interval)
         planFeed(after: outcome.began)
     }
 
     mutating func planFeed(after last: Instant) {
-        feed = last.advanced(by: max(settings.feedHistory / 3, settings.baseInterval))
+        feed = last.advanced(by: settings.feedInterval)
     }
 }

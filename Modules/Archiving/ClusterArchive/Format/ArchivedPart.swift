@@ -85,6 +85,14 @@ package struct PartBase: ArchiveRecord {
 
 /// What a manifest says about a part.
 package struct ArchivedPart: ArchiveRecord {
+    /// Which of the part's changes a point has. A later point has the rest, or the part breaks.
+    package enum Coverage: Int, Sendable, Packable {
+        case unreadable = 0
+        case complete = 1
+        /// It has only the first ones, on which later points build.
+        case behind = 2
+    }
+
     package let id: PartID
     /// A table's name. It is empty for other parts.
     package internal(set) var name: String = ""
@@ -92,8 +100,7 @@ package struct ArchivedPart: ArchiveRecord {
     package internal(set) var definition: ByteBuffer = ByteBuffer()
     /// The point after which no change was missed.
     package internal(set) var unbrokenSince: Int
-    /// Whether this point has the part's changes. If not, a later point has them, or the part breaks.
-    package internal(set) var isReadable: Bool = true
+    package internal(set) var coverage: Coverage = .complete
     /// The last complete base.
     package internal(set) var base: PartBase?
     /// The base in progress.
@@ -113,7 +120,7 @@ package struct ArchivedPart: ArchiveRecord {
         name = try fields.unpack()
         definition = try fields.unpack()
         unbrokenSince = try fields.unpack()
-        isReadable = try fields.unpack()
+        coverage = try fields.unpack()
         base = try fields.unpack()
         nextBase = try fields.unpack()
         firstRestorablePoint = try fields.unpack()
@@ -121,11 +128,12 @@ package struct ArchivedPart: ArchiveRecord {
     }
 
     package func encode(fields: inout ByteBuffer) {
-        fields.pack(id, name, definition, unbrokenSince, isReadable, base, nextBase)
+        fields.pack(id, name, definition, unbrokenSince, coverage, base, nextBase)
         fields.pack(firstRestorablePoint, lastRestorablePoint)
     }
 
-    package var isRestorable: Bool { isReadable && base != nil }
+    package var isReadable: Bool { coverage != .unreadable }
+    package var isRestorable: Bool { coverage == .complete && base != nil }
 
     /// The words for the part in a message, such as `the table orders`.
     package var title: String { id.title(name: name) }

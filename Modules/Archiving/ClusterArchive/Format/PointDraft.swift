@@ -15,7 +15,7 @@ package struct PointDraft: Sendable {
         number = (parent?.point.number ?? 0) + 1
         beginsRound = parent == nil
         for var part in parent?.parts ?? [] {
-            part.isReadable = true
+            part.coverage = .complete
             parts[part.id] = part
         }
     }
@@ -43,7 +43,10 @@ package struct PointDraft: Sendable {
     }
 
     /// Records that a part cannot be read now. Its blocks of this point do not count, and its base does not advance.
-    package mutating func markUnreadable(_ id: PartID) { parts[id]?.isReadable = false }
+    package mutating func markUnreadable(_ id: PartID) { parts[id]?.coverage = .unreadable }
+
+    /// Records that this point has only the first changes of a part. Its blocks count for later points.
+    package mutating func markBehind(_ id: PartID) { parts[id]?.coverage = .behind }
 
     package mutating func markCatalogueUnreadable() {
         isCatalogueUnreadable = true

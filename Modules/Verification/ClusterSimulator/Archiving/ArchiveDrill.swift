@@ -9,7 +9,7 @@ import TableEngine
 final class ArchiveDrill {
     enum Mishap: CaseIterable {
         case outage, failedReads, slowNotes, takeoverDuringUpload, takeoverDuringSwap, earlierLogbook, unreadableGroup
-        case clockJump, randomFaults, slowTransactions
+        case clockJump, randomFaults, slowTransactions, slowFeed
     }
 
     private let mishap: Mishap
@@ -79,6 +79,7 @@ final class ArchiveDrill {
         case .clockJump: site.clockError = 86_400_000
         case .randomFaults: causeRandomFaults()
         case .slowTransactions: slowDownTransactions()
+        case .slowFeed: slowDownFeed()
         }
     }
 
@@ -143,6 +144,18 @@ final class ArchiveDrill {
             }
         }
         pass(24)
+    }
+
+    /// Leaves a backlog that takes longer than the mishap, and changes the archiver in the middle of it.
+    private func slowDownFeed() {
+        site.queryDelay = 400 * FaultInjector.millisecond
+        for _ in 0..<120 { site.writeKeys() }
+        pass(4)
+        let count = users.inspector.points.count
+        site.runner = 1
+        pass(6)
+        users.inspector.expect(users.inspector.points.count > count, .archivesCatchUp, "a slow feed stops all points")
+        site.queryDelay = 0
     }
 
     /// The outage outlasts the pins and the feed's history.

@@ -42,6 +42,8 @@ final class IdealSite: TableCluster, ArchiveSite {
     var runner: Int = 0
     /// The milliseconds by which the archivers' clocks are ahead.
     var clockError: UInt64 = 0
+    /// The further nanoseconds that a query for plain keys takes.
+    var queryDelay: Int64 = 0
     var groups: [ByteBuffer: IdealGroup] = [:]
     /// Gets each request when it arrives.
     var intercept: (Step) -> Void = { $0.pass() }
@@ -134,7 +136,7 @@ final class IdealSite: TableCluster, ArchiveSite {
     func report(_ what: String) { story.append("\(Instant(nanoseconds: now)) \(what)") }
 
     func perform(_ query: KeyQuery, at node: Int, then next: @escaping (QueryAnswer) -> Void) {
-        after(10 * delay()) { next(self.keys.answer(query)) }
+        after(queryDelay + 10 * delay()) { next(self.keys.answer(query)) }
     }
 
     func judge(_ found: [ByteBuffer: Object], madeIn span: TimeSpan) throws(Violation) {

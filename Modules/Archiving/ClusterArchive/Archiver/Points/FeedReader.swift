@@ -4,7 +4,8 @@ import KeyQueries
 import PlantedBugs
 import StateMachines
 
-/// Reads the feed of all plain keys, until it has passed what the members' logs had when it began.
+/// Reads the feed of all plain keys, until it has passed what the members' logs had when it began, or its time is
+/// over.
 ///
 /// Under sustained writes, each page says that there is more. So it takes the cursor of a new feed as its *goal*.
 final class FeedReader {
@@ -12,13 +13,16 @@ final class FeedReader {
     private static let pagesForGoal: Int = 16
 
     private(set) var cursor: ChangeCursor
+    private(set) var hasCaughtUp: Bool = false
     private let context: ArchiverContext
+    private let deadline: Instant
     private var goal: ListedChanges?
     private var pageCount: Int = 0
 
     init(after cursor: ChangeCursor, in context: ArchiverContext) {
         self.cursor = cursor
         self.context = context
+        deadline = context.now.advanced(by: context.settings.feedTime)
     }
 
     /// Gives the page after a cursor, or without one, the beginning of a new feed.
@@ -57,12 +61,12 @@ final class FeedReader {
     }
 
     private func advance(by page: ListedChanges) -> OpenPoint.Changes {
-        let isLast = !page.hasMore || reachesGoal(page) || PlantedBug.pointLagsBehindFeed.isPlanted
+        hasCaughtUp = !page.hasMore || reachesGoal(page) || PlantedBug.pointLagsBehindFeed.isPlanted
         cursor = page.cursor
         pageCount += 1
         var rows = page.changes.map { $0.row(at: page.time) }
         if PlantedBug.deletedKeyStaysArchived.isPlanted { rows.removeAll { $0.value == nil } }
-        return OpenPoint.Changes(parts: [(.keys, rows)], isLast: isLast)
+        return OpenPoint.Changes(parts: [(.keys, rows)], isLast: hasCaughtUp || deadline <= context.now)
     }
 
     /// Returns whether only silent members are short of the goal.

@@ -4,8 +4,8 @@ import KeyQueries
 import PlantedBugs
 import StateMachines
 
-/// Adds the plain keys to a point. The feed's cursor is older than all slices, and the feed is read after them, so the
-/// last change of a key is never older than its slice.
+/// Adds the plain keys to a point. The feed's cursor is older than all slices, and the feed is read after them. So once
+/// it has caught up, the last change of a key is never older than its slice.
 struct KeyCopier {
     let point: OpenPoint
 
@@ -48,21 +48,27 @@ struct KeyCopier {
     }
 
     private func copy(from cursor: ChangeCursor, then next: @escaping ArchiveCompletion<String?>) {
-        let feed = FeedReader(after: cursor, in: context)
         let start = point.writer.storedBytes
-        let followed: ArchiveCompletion<SourceFailure?> = unlessFailed(next) { failure in
-            guard let failure else { return next(.success(feed.cursor.text)) }
-            guard failure.kind == .missedChanges else {
-                point.markUnreadable([.keys], because: failure.reason)
-                return next(.success(cursor.text))
-            }
-            if !PlantedBug.resyncKeepsBase.isPlanted { point.markBroken([.keys], by: failure) }
-            beginFeed(then: next)
-        }
-        let listed: ArchiveCompletion<Void> = unlessFailed(next) { _ in
-            point.copyChanges(as: .changes(.keys), from: feed.read, start: start, then: followed)
+        let listed: ArchiveCompletion<Void> = unlessFailed(next) { _ in readFeed(from: cursor, start: start, then: next)
         }
         point.copySlices(of: .keys, from: list, then: listed)
+    }
+
+    private func readFeed(from cursor: ChangeCursor, start: Int, then next: @escaping ArchiveCompletion<String?>) {
+        let feed = FeedReader(after: cursor, in: context)
+        let followed: ArchiveCompletion<SourceFailure?> = unlessFailed(next) { failure in
+            if let failure, failure.kind == .missedChanges {
+                if !PlantedBug.resyncKeepsBase.isPlanted { point.markBroken([.keys], by: failure) }
+                return beginFeed(then: next)
+            }
+            if let failure, feed.cursor == cursor {
+                point.markUnreadable([.keys], because: failure.reason)
+            } else if !feed.hasCaughtUp {
+                point.markBehind(.keys, after: failure)
+            }
+            next(.success(feed.cursor.text))
+        }
+        point.copyChanges(as: .changes(.keys), from: feed.read, start: start, then: followed)
     }
 
     /// A page fails without a quorum of each partition, so its missing members hide no strict write.

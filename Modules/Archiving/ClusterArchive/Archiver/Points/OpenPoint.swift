@@ -73,6 +73,13 @@ final class OpenPoint {
         }
     }
 
+    /// Keeps the rows of a part so far. No upload was in vain, so the next point goes on without a pause.
+    func markBehind(_ id: PartID, after failure: SourceFailure?) {
+        if let failure { note(failure.reason, about: [id]) }
+        draft.markBehind(id)
+        setbacks.forget(.changes(id))
+    }
+
     /// Returns whether the base of a part has to wait, and notes why.
     func isPausing(_ id: PartID) -> Bool {
         guard let reason = setbacks.reason(against: .base(id)) ?? setbacks.reason(against: .slices(id)) else {

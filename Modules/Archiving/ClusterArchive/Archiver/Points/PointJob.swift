@@ -53,7 +53,8 @@ final class PointJob {
         if isRoundDue { point.draft.beginRound() }
         point.draft.define(.tokens)
         point.draft.define(.keys)
-        let sliceTime = context.settings.baseInterval / 2
+        // A feed that falls behind its history breaks, while a base can wait.
+        let sliceTime: Duration = context.settings.baseInterval / (parent.isFeedBehind ? 20 : 2)
         let groupsShare = groupsNeedSlices || origin.pins == nil ? sliceTime / 2 : Duration.zero
         point.allowSlices(for: sliceTime - groupsShare)
         let copied: ArchiveCompletion<String?> = unlessFailed(next) { [self] cursor in
@@ -149,7 +150,7 @@ extension PointManifest {
 
 extension ArchivedPart {
     fileprivate func repeats(_ old: ArchivedPart) -> Bool {
-        guard id == old.id, definition == old.definition, isReadable == old.isReadable else { return false }
+        guard id == old.id, definition == old.definition, coverage == old.coverage else { return false }
         guard base == old.base, nextBase?.cursor == old.nextBase?.cursor else { return false }
         return isBlank || unbrokenSince == old.unbrokenSince
     }

@@ -38,6 +38,8 @@ struct ArchiveChain {
 
     var newest: PointName? { manifest?.point }
 
+    var isFeedBehind: Bool { manifest?[.keys]?.coverage == .behind }
+
     /// The files that the logbook has, in the order in which readers need them.
     var files: [ArchiveFile] { [checkpoint.label, manifest?.file, checkpoint.note].compactMap { $0 } }
 
