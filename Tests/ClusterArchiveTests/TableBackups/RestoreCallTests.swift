@@ -109,19 +109,54 @@ import Testing
         order()
         var late: TableRequest?
         client.passes = { request in
-            guard late == nil, isInstallation(request) else { return true }
-            late = request
-            return false
+            if isInstallation(request) { late = request }
+            return late == nil
         }
         client.desk.runsRestores = true
         cluster.run(3)
+        client.passes = { _ in true }
         client.makeDesk().runsRestores = true
-        cluster.run(3)
+        cluster.run(14)
         try cluster.set("3", to: "new", in: "copy")
         let installation = try #require(late)
         _ = cluster.groups.tables.perform(installation)
         client.expect("Scan", on: "copy", has: "'Count':4")
         #expect(try client.jobs() == [])
+    }
+
+    @Test func `a long restore goes on while the role moves, and is not repeated`() throws {
+        order()
+        cluster.stop()
+        cluster.bucket.fate = { _ in .succeeds(after: .seconds(10)) }
+        var drafts = 0
+        client.passes = { request in
+            if case .draft(.begin) = request { drafts += 1 }
+            return true
+        }
+        let desks = [client.desk, client.makeDesk()]
+        for turn in 0..<16 {
+            desks[turn % 2].runsRestores = true
+            cluster.run(15)
+            desks[turn % 2].runsRestores = false
+        }
+        client.expect("Scan", on: "copy", has: "'Count':3")
+        #expect(drafts == 1)
+        #expect(try client.jobs() == [])
+    }
+
+    @Test func `a node without the role leaves a failing restore to another`() {
+        order()
+        cluster.failBucket { _ in true }
+        client.desk.runsRestores = true
+        cluster.run(2)
+        client.desk.runsRestores = false
+        cluster.run(4)
+        cluster.heal()
+        cluster.run(3)
+        client.expect("DescribeTable", on: "copy", has: "CREATING")
+        client.makeDesk().runsRestores = true
+        cluster.run(3)
+        client.expect("Scan", on: "copy", has: "'Count':3")
     }
 
     @Test func `a restore outlasts a short outage of the bucket`() {

@@ -21,6 +21,7 @@ package enum LogbookTag: UInt8, Sendable {
     case restoresVersion = 14
     case restore = 15
     case receipt = 16
+    case restoreLease = 17
     case candidate = 20
 
     package var key: ByteBuffer { ByteBuffer(integer: rawValue) }

@@ -18,6 +18,8 @@ package struct TableBackupLimits: Sendable {
     package var jobs: Int = 50
     package var tasks: Int = 2
     package var jobPollInterval: Duration = .seconds(1)
+    /// How long another node's restores count as running after its last sign of life.
+    package var leaseTime: Duration = .seconds(10)
     /// How long a job waits for its placeholder.
     package var orderTime: Duration = .seconds(60)
     /// How often a restore begins while the bucket or the cluster fails, and the pause after each failure.

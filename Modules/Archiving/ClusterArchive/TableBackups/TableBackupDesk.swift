@@ -20,7 +20,8 @@ package final class TableBackupDesk {
         runner = RestoreRunner(context)
     }
 
-    /// Whether this node runs the cluster's restores. If several do, they only waste work.
+    /// Whether this node begins the cluster's restores. If several do, they only waste work. Those that have begun go
+    /// on in any case, until an attempt fails.
     package var runsRestores: Bool {
         get { runner.isActive }
         set { runner.isActive = newValue }

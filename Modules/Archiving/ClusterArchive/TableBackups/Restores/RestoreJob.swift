@@ -27,11 +27,14 @@ struct RestoreJobs {
     let all: [RestoreJob]
     /// It changes with each new job.
     let version: ByteBuffer?
+    let lease: ByteBuffer?
 
     static func read(from logbook: Logbook, then next: @escaping ArchiveCompletion<RestoreJobs>) {
-        let ranges = [LogbookTag.restoresVersion.range, LogbookTag.restore.range]
+        let ranges = [LogbookTag.restoresVersion.range, LogbookTag.restore.range, LogbookTag.restoreLease.range]
         logbook.read(ranges, then: next) { (rows) throws(ArchiveFailure) in
-            RestoreJobs(all: try rows.records(.restore, as: RestoreJob.self), version: rows[.restoresVersion])
+            RestoreJobs(
+                all: try rows.records(.restore, as: RestoreJob.self), version: rows[.restoresVersion],
+                lease: rows[.restoreLease])
         }
     }
 }

@@ -7,42 +7,57 @@ import TableItems
 /// Keeps a ``RestoreTask`` for the placeholders that the logbook's jobs name, and removes the rows that have served.
 final class RestoreRunner {
     var isActive: Bool = false {
-        didSet {
-            if !isActive { for task in tasks { task.cancel() } }
-            if !isPolling { poll() }
-        }
+        didSet { if !isPolling { poll() } }
     }
 
     private let context: TableBackupContext
+    private var lease: RestoreLease
     private var isPolling: Bool = false
     private var tasks: [RestoreTask] = []
     /// When each job was first seen. Its order is never used.
     private var sightings: [UInt64: Instant] = [:]
     private var nextSweep: Instant = .zero
 
-    init(_ context: TableBackupContext) { self.context = context }
+    init(_ context: TableBackupContext) {
+        self.context = context
+        lease = RestoreLease(context)
+    }
 
     private var now: Instant { context.scheduler.now }
 
     private func poll() {
-        isPolling = isActive
-        guard isActive else { return }
+        isPolling = isActive || !tasks.isEmpty
+        guard isPolling else { return }
         if nextSweep <= now {
             nextSweep = now.advanced(by: BackupReceipt.lifetime / 2)
             BackupReceipt.sweep(context.logbook)
         }
         RestoreJobs.read(from: context.logbook) { [self] result in
             guard case .success(let jobs) = result else { return tend([]) }
+            lease.note(jobs.lease)
+            if !isActive { cancelTasks(failingOrWithout: jobs.all) }
             let seen = jobs.all.map { ($0.id, sightings[$0.id] ?? now) }
             sightings = Dictionary(seen) { first, _ in first }
             tend(jobs.all.sorted { sighting(of: $0) < sighting(of: $1) }[...])
         }
     }
 
+    /// The active node may succeed where this one fails, and removes the jobs of deleted placeholders.
+    private func cancelTasks(failingOrWithout jobs: [RestoreJob]) {
+        let tables = jobs.map(\.table)
+        for task in tasks where task.isPausing || !tables.contains(task.placeholder.schema.name) { task.cancel() }
+    }
+
+    private func endPoll() {
+        tasks.removeAll(where: \.hasEnded)
+        if tasks.isEmpty { lease.release() } else { lease.renew() }
+        context.scheduler.after(context.limits.jobPollInterval, then: poll)
+    }
+
     private func sighting(of job: RestoreJob) -> Instant { sightings[job.id] ?? now }
 
     private func tend(_ jobs: ArraySlice<RestoreJob>) {
-        guard let job = jobs.first else { return context.scheduler.after(context.limits.jobPollInterval, then: poll) }
+        guard let job = jobs.first else { return endPoll() }
         context.node.perform(.describe(job.table, withSizes: false)) { [self] outcome in
             if case .success(.table(let table, _)) = outcome { tend(job, finding: table) }
             if case .failure(.notFound) = outcome { tend(job, finding: nil) }
@@ -67,7 +82,7 @@ final class RestoreRunner {
     private func begin(_ placeholder: Table, from origin: RestoreOrigin) {
         tasks.removeAll(where: \.hasEnded)
         let isRunning = tasks.contains { $0.placeholder.schema.id == placeholder.schema.id }
-        guard isActive, !isRunning, tasks.count < context.limits.tasks else { return }
+        guard isActive, !lease.isHeldElsewhere, !isRunning, tasks.count < context.limits.tasks else { return }
         let task = RestoreTask(for: placeholder, from: origin, in: context)
         tasks.append(task)
         task.attempt()

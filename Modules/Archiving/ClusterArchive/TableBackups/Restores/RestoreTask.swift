@@ -7,6 +7,8 @@ import TableItems
 final class RestoreTask {
     let placeholder: Table
     private(set) var hasEnded: Bool = false
+    /// Whether it waits for its next attempt.
+    private(set) var isPausing: Bool = false
     private let origin: RestoreOrigin
     private let context: TableBackupContext
     private var attempts: Int = 0
@@ -31,6 +33,7 @@ final class RestoreTask {
     func attempt() {
         guard !isCancelled else { return }
         attempts += 1
+        isPausing = false
         context.openArchive(then: step { self.read($0.archive) })
     }
 
@@ -96,6 +99,7 @@ final class RestoreTask {
 
     private func fail(because reason: String, mayPass: Bool) {
         if mayPass, attempts < context.limits.attempts {
+            isPausing = true
             return context.scheduler.after(context.limits.attemptPause, then: attempt)
         }
         var failed = origin
