@@ -67,7 +67,7 @@ import Testing
         cluster.run(30)
         cluster.stop()
         #expect(puts.filter { !$0.hasPrefix("notes") } == [])
-        #expect((4...7).contains(puts.count) && writes <= 30)
+        #expect((4...7).contains(puts.count) && writes <= 60)
         #expect(cluster.names(in: "notes").count == 1)
         let window = try #require(try cluster.open().index.window)
         #expect(window.upperBound - window.lowerBound > 25_000)

@@ -45,6 +45,17 @@ import Testing
         try expectGap(false, at: time)
     }
 
+    @Test func `a takeover long after the last note is not a gap`() throws {
+        cluster.settings.limits.noteInterval = .seconds(60)
+        cluster.settings.limits.surveyInterval = .seconds(300)
+        cluster.start()
+        let time = pause()
+        cluster.stop()
+        try cluster.write("1")
+        cluster.start()
+        try expectGap(false, at: time)
+    }
+
     @Test func `a gap is retired with the point before it`() throws {
         cluster.settings.retention = .seconds(10)
         try cluster.write("1")

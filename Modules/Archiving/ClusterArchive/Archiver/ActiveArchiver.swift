@@ -97,7 +97,8 @@ final class ActiveArchiver {
             TermOpening(rows, after: stored, in: context)
                 .prepare(for: id, then: unlessFailed(next) { self.begin($0, then: next) })
         }
-        context.logbook.rows([.version, .checkpoint, .manifest, .verdicts, .baseOrder, .adoptionOrder], then: read)
+        context.logbook.rows(
+            [.version, .checkpoint, .confirmation, .manifest, .verdicts, .baseOrder, .adoptionOrder], then: read)
     }
 
     /// Leaves the archive to a rival for a time that grows, so that one of the two gets its point finished.
@@ -111,8 +112,6 @@ final class ActiveArchiver {
     private func begin(_ plan: TermOpening.Plan, then next: @escaping ArchiveCompletion<Void>) {
         if plan.isNew { stop() }
         var first = plan.chain
-        // The logbook lacks the confirmations since the last note.
-        if let chain, chain.newest == first.newest { first.checkpoint.heldUntil = chain.checkpoint.heldUntil }
         housekeeper?.record(in: &first.checkpoint)
         let restored: ArchiveCompletion<Void> = unlessFailed(next) { [self, first] _ in
             chain = first
@@ -175,7 +174,7 @@ final class ActiveArchiver {
         save(following, isUrgent: following.outdates(parent), then: saved)
     }
 
-    /// Goes on with a chain. Unless that is urgent, it is stored only with the next note.
+    /// Goes on with a chain. Unless that is urgent, only its confirmation is stored before the next note.
     private func save(_ given: ArchiveChain, isUrgent: Bool = false, then next: @escaping ArchiveCompletion<Void>) {
         var following = given
         housekeeper?.record(in: &following.checkpoint)
@@ -187,8 +186,9 @@ final class ActiveArchiver {
         let hasNote = following.note != given.note
         if hasNote { timetable.note = context.now.advanced(by: context.limits.noteInterval) }
         let earlier = exchange(&chain, with: following)
-        guard isUrgent || hasNote else { return next(.success(())) }
-        publisher.publish(following, after: earlier, then: next)
+        if isUrgent || hasNote { return publisher.publish(following, after: earlier, then: next) }
+        guard following.checkpoint.heldUntil != earlier?.checkpoint.heldUntil else { return next(.success(())) }
+        publisher.confirm(until: following.checkpoint.heldUntil, then: next)
     }
 
     // MARK: - Long intervals

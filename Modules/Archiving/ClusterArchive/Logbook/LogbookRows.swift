@@ -22,6 +22,7 @@ package enum LogbookTag: UInt8, Sendable {
     case restore = 15
     case receipt = 16
     case restoreLease = 17
+    case confirmation = 18
     case candidate = 20
 
     package var key: ByteBuffer { ByteBuffer(integer: rawValue) }

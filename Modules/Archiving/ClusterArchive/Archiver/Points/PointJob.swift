@@ -113,9 +113,9 @@ final class PointJob {
     }
 
     /// Returns whether the groups were written during a gap, even if they have the same rows again.
-    private func mayHaveMissedStates(after last: PointManifest) -> Bool {
+    private func mayHaveMissedStates(after last: PointManifest, until time: UInt64) -> Bool {
         origin.pins?.pins != parent.checkpoint.origin.pins?.pins
-            && WindowGap(from: parent.checkpoint.heldUntil, to: startTime, after: last) != nil
+            && WindowGap(from: parent.checkpoint.heldUntil, to: time, after: last) != nil
     }
 
     private func finish(with files: [DataFile], at time: UInt64) throws(ArchiveFailure) -> Outcome {
@@ -127,7 +127,7 @@ final class PointJob {
         var chain = parent
         var storedBytes = point.writer.storedBytes
         chain.checkpoint.origin = origin
-        if let last = parent.manifest, manifest.repeats(last), !mayHaveMissedStates(after: last) {
+        if let last = parent.manifest, manifest.repeats(last), !mayHaveMissedStates(after: last, until: time) {
             chain.checkpoint.heldUntil = max(startTime, last.point.time)
         } else {
             chain.append(manifest)

@@ -27,6 +27,7 @@ struct ArchiveChain {
         guard let stored = try rows.records(.checkpoint, as: ArchiveCheckpoint.self).first else { return nil }
         codec = try Self.codec(of: stored, cipher: cipher)
         checkpoint = stored
+        if let time = try rows.records(.confirmation, as: UInt64.self).first { checkpoint.heldUntil = time }
         if let file = stored.note { note = try ArchiveNote(file, codec: codec) }
         backups = note?.backups ?? []
         var bytes = ByteBuffer()
@@ -64,6 +65,7 @@ struct ArchiveChain {
 
     func store(in write: inout LogbookWrite) {
         write.set(LogbookTag.checkpoint.key, to: checkpoint.packed)
+        write.set(LogbookTag.confirmation.key, to: nil)
         var rest = manifest?.file.packed ?? ByteBuffer()
         var count: UInt64 = 0
         while rest.readableBytes > 0 {

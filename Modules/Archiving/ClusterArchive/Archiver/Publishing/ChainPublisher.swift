@@ -43,6 +43,13 @@ final class ChainPublisher {
         swap(write) { result in next(result.map { self.version = following }) }
     }
 
+    /// Stores the time until which the committed point has held. Without it, a takeover would look like a gap.
+    func confirm(until time: UInt64, then next: @escaping ArchiveCompletion<Void>) {
+        var write = LogbookWrite()
+        write.set(LogbookTag.confirmation.key, to: time.packed)
+        swap(write, then: next)
+    }
+
     /// Puts the files of a committed chain that are missing or damaged. To test the bucket, it puts all of them.
     func putBack(_ chain: ArchiveChain, testsBucket: Bool, then next: @escaping ArchiveCompletion<Void>) {
         let bucket = context.bucket
