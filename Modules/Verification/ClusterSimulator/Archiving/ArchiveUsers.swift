@@ -54,6 +54,15 @@ final class ArchiveUsers {
     func judge(before end: Int64) throws(Violation) {
         inspector.look(verifies: true)
         if let violation = inspector.violation { throw violation }
-        try ClaimJudge(site: nodes.site, relay: relay, rounds: tables.rounds(before: end)).judge(inspector.claims)
+        let judge = ClaimJudge(site: nodes.site, relay: relay, rounds: tables.rounds(before: end))
+        try judge.judge(inspector.claims)
+        guard !inspector.lateClaims.isEmpty else { return }
+        do throws(Violation) {
+            try judge.judge(inspector.lateClaims)
+        } catch {
+            var violation = Violation(.gapsAreTrue, error.what)
+            violation.story = error.story
+            throw violation
+        }
     }
 }

@@ -30,7 +30,7 @@ extension Invariant {
     ]
     static let ofArchives: [Invariant] = [
         .pointsAreOfOneInstant, .pointsHaveTheKeys, .archivesVerify, .windowIsKept, .archiveStatusIsTrue,
-        .archivesCatchUp, .archivesLeaveNothing,
+        .gapsAreTrue, .archivesCatchUp, .archivesLeaveNothing,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -228,6 +228,8 @@ extension Invariant {
         "archivesVerify", "at any time the points form one line and have all of their files, and no file changes")
     package static let windowIsKept: Invariant = Invariant(
         "windowIsKept", "the window begins with a whole point older than the retention, and named backups stay")
+    package static let gapsAreTrue: Invariant = Invariant(
+        "gapsAreTrue", "an accepted time gives a state of shortly before it, and a quick takeover leaves no gap")
     package static let archiveStatusIsTrue: Invariant = Invariant(
         "archiveStatusIsTrue", "the status of an archive names only what is in the bucket, and reports an outage")
     package static let archivesCatchUp: Invariant = Invariant(

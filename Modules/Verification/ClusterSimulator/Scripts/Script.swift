@@ -120,6 +120,8 @@ package enum Script: String, CaseIterable, Sendable {
     case snapshots
     /// Two archivers meet the mishap that the seed chooses.
     case archive
+    /// An idle cluster is written during a short and two long times without an archiver (``GapScript``).
+    case gaps
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
     case earlyExpiry
     /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
@@ -146,6 +148,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .loss: LossDrill(seed: seed).run()
         case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
         case .archive: ArchiveDrill(seed: seed).run()
+        case .gaps: GapScript(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
         default: playInCluster(seed: seed)
@@ -228,7 +231,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .shardSettings, .snapshots, .archive, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge:
+            .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge:
             break
         }
     }

@@ -1,3 +1,4 @@
+import Causality
 import ClusterArchive
 import GroupSnapshots
 import Histories
@@ -18,6 +19,8 @@ final class ArchiveInspector {
     /// When the last data file or manifest was first seen, and the last time at which a note says that a point held.
     private(set) var lastUpload: Int64 = 0
     private(set) var lastConfirmation: Int64 = 0
+    /// What restores give for times long after their points.
+    private(set) var lateClaims: [StateClaim] = []
     private(set) var violation: Violation?
     private let nodes: ArchiverNodes
     private let scheduler: IdealScheduler = IdealScheduler()
@@ -46,6 +49,9 @@ final class ArchiveInspector {
     }
 
     func keepLooking() {
+        for time in nodes.cluster.tableNodes.map(nodes.site.time) where time.agreement == .vouched {
+            nodes.times.clocks.append((time.wall, now))
+        }
         look()
         if !nodes.isStopped { nodes.cluster.after(FaultInjector.second / 4) { [unowned self] in keepLooking() } }
     }
@@ -97,7 +103,23 @@ final class ArchiveInspector {
             try state.add(rows, of: source.part)
         }
         let ended = nodes.times.end(of: name, after: points.last?.manifest.point) ?? now
+        for distance in [1, 5000, 10_000] as [UInt64] where distance < name.time {
+            ask(archive, for: name.time - distance)
+        }
         points.append(Point(manifest: manifest, state: state, ended: ended))
+    }
+
+    /// Asks for a time as a restore does, unless the last whole point is recent enough for it in any case.
+    private func ask(_ archive: ArchiveReader, for time: UInt64) {
+        let tolerance = UInt64(max(nodes.settings.interval * 3, Duration.seconds(30)).nanoseconds / 1_000_000)
+        guard let last = points.last(where: \.manifest.point.isWhole)?.manifest.point, last.time + tolerance < time,
+            let chosen = try? wait({ ChosenPoint.choose(for: .everything, at: time, in: archive, then: $0) }),
+            chosen.refusal(of: time, in: archive.index) == nil, var state = point(chosen.manifest.point.number)?.state
+        else { return }
+        // Their judge needs the span in which the feed was read.
+        state.keys = nil
+        let title = "point \(chosen.manifest.point.number) as the state at \(time)"
+        lateClaims.append(StateClaim(title: title, state: state, span: nodes.times.span(of: time - tolerance...time)))
     }
 
     private func judge(_ found: ArchiveNote) {

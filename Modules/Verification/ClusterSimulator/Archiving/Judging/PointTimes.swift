@@ -7,10 +7,20 @@ struct PointTimes {
     private(set) var highestReading: UInt64 = 0
     /// When any archiver first and last read each time. Never iterated.
     private(set) var readings: [UInt64: TimeSpan] = [:]
+    /// What the clocks have shown, also while no archiver read them, in the order of the run.
+    var clocks: [(reading: UInt64, at: Int64)] = []
 
     mutating func note(reading: UInt64, at now: Int64) {
         readings[reading] = (readings[reading]?.lowerBound ?? now)...now
         highestReading = max(highestReading, reading)
+        clocks.append((reading, now))
+    }
+
+    /// Returns the part of the run in which any clock may have shown one of some times.
+    func span(of times: ClosedRange<UInt64>) -> TimeSpan {
+        let start: Int64 = clocks.prefix { $0.reading < times.lowerBound }.last?.at ?? 0
+        let end: Int64 = clocks.last { $0.reading <= times.upperBound }?.at ?? start
+        return start...end
     }
 
     /// Returns a time at which a point had not begun.
