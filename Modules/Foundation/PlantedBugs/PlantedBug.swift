@@ -600,6 +600,10 @@
     case deletedKeyStaysArchived
     /// A point has only the next page of the feed.
     case pointLagsBehindFeed
+    /// An archiver that takes over knows only the confirmations up to the last note.
+    case takeoverForgetsConfirmations
+    /// A restore takes the last point for a time in a gap.
+    case timeInGapIsAccepted
     /// The archive keeps its base of the plain keys after a resync of the feed.
     case resyncKeepsBase
     /// The archive keeps the base of a table or a database whose changes it has missed.

@@ -1,4 +1,5 @@
 import GroupSnapshots
+import PlantedBugs
 import StateMachines
 
 /// What a point is chosen for.
@@ -69,7 +70,7 @@ package struct ChosenPoint: Equatable, Sendable {
 
     /// Says why this point cannot stand for a time, if that lies in a gap before a later point.
     package func refusal(of time: UInt64?, in index: PointIndex) -> ArchiveFailure? {
-        guard let time, manifest.point != index.points.last,
+        guard let time, manifest.point != index.points.last, !PlantedBug.timeInGapIsAccepted.isPlanted,
             let gap = WindowGap(from: heldUntil, to: time, after: manifest)
         else { return nil }
         let texts = [time, gap.start].map { Timestamp(milliseconds: $0).rfc3339 }

@@ -179,6 +179,7 @@ extension PlantedBug {
             .retentionIgnoresBackups, .pointBeforeWindowIsRetired, .partialPointRetiresWhole,
             .retentionFollowsClockJump, .filesGoBeforeTheirNote:
             .archive
+        case .takeoverForgetsConfirmations, .timeInGapIsAccepted: .gaps
         case .lastingSiblingExpiresEarly, .registerExpiresEarly, .earlyExpiryAsksNobody, .earlyExpiryTakesLaterWrite,
             .earlyExpiryIsStampedAnew, .earlyExpiryStaysLocal:
             .earlyExpiry

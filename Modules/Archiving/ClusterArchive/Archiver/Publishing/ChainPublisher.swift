@@ -46,7 +46,9 @@ final class ChainPublisher {
     /// Stores the time until which the committed point has held. Without it, a takeover would look like a gap.
     func confirm(until time: UInt64, then next: @escaping ArchiveCompletion<Void>) {
         var write = LogbookWrite()
-        write.set(LogbookTag.confirmation.key, to: time.packed)
+        if !PlantedBug.takeoverForgetsConfirmations.isPlanted {
+            write.set(LogbookTag.confirmation.key, to: time.packed)
+        }
         swap(write, then: next)
     }
 
