@@ -37,7 +37,7 @@ struct Promote: Verb, Sendable {
         console.ifInterrupted(say: "Run the command again.")
         let outcome: Promotion.Outcome = try await cluster.withMembers(on: console, to: Self.purpose) { links in
             try links.require(.snapshots, to: Self.purpose)
-            let cipher = try archive.cipher(on: console)
+            let cipher: (any Cipher)? = try noArchive ? nil : archive.cipher(on: console)
             return try await console.interruption.delaying { try await promote(through: links, cipher, on: console) }
         }
         let report = PromotionReport(outcome.record, setback: outcome.setback, unconfirmed: outcome.unconfirmed)
