@@ -147,7 +147,7 @@ use() {
     place=("$1" --archive-key-file "$2")
     for index in 1 2; do restart "$index" --archive "${place[@]}" --archive-every 1s; done
 }
-refused 1 'still archives to' "$toystore" repair --adopt-archive encrypted
+refused 1 'the nodes run with --archive archive' "$toystore" repair --adopt-archive encrypted
 use encrypted key
 eventually reports 'repair --adopt-archive'
 [[ ! -e encrypted ]] || fail "the nodes write to a place that they have not adopted"
