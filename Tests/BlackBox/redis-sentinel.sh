@@ -64,7 +64,8 @@ echo start >phase
 for client in celery bullmq dramatiq huey rq listener; do launch "$client" python -m "${client}_client"; done
 launch sidekiq ruby "$here/sidekiq_client.rb"
 launch sidekiq sidekiq -r "$here/sidekiq_client.rb"
-launch celery celery --app celery_client worker --concurrency 1
+# Kombu raises an AttributeError if the server dies before a job is acknowledged. Only a kill excuses the worker's exit.
+launch celery bash -c 'while celery --app celery_client worker --concurrency 1; grep -q ^kill phase; do sleep 1; done'
 launch bullmq python -m bullmq_client work
 launch dramatiq dramatiq dramatiq_client --processes 1
 launch huey huey_consumer huey_client.huey
@@ -85,6 +86,7 @@ for turn in 1 2 3; do
 done
 
 # The clients stay connected to the node that is left.
+echo outage >next && mv next phase
 others=($((master % 3 + 1)) $(((master + 1) % 3 + 1)))
 kill_now "${pids[others[0]]}" "${pids[others[1]]}"
 sleep 60
