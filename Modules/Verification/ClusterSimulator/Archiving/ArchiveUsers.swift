@@ -54,7 +54,7 @@ final class ArchiveUsers {
     func judge(before end: Int64) throws(Violation) {
         inspector.look(verifies: true)
         if let violation = inspector.violation { throw violation }
-        let judge = ClaimJudge(site: nodes.site, relay: relay, rounds: tables.rounds(before: end))
+        let judge = ClaimJudge(site: nodes.site, relay: relay, rounds: try tables.rounds(before: end))
         try judge.judge(inspector.claims)
         guard !inspector.lateClaims.isEmpty else { return }
         do throws(Violation) {
