@@ -37,10 +37,11 @@ final class ArchivedCluster: ArchiverPort {
         limits.shardCount = 2
         scheduler = IdealScheduler(seed: seed)
         groups = IdealGroups(on: scheduler, limits: limits)
-        groups.interpreters[Logbook.group] = { program, rows throws(GroupFailure) in
+        let interpreter: GroupInterpreter = { program, rows throws(GroupFailure) in
             if let end = try ScrubProgram.run(program, on: rows) { return end }
             return try LogbookProgram.run(program, on: rows)
         }
+        groups.interpreters[Logbook.group] = interpreter
         logbook = Logbook(groups: groups, scheduler: scheduler)
         bucket = MemoryBucket(scheduler: scheduler)
         settings = ArchiverSettings(
