@@ -81,8 +81,8 @@ import Testing
             (["--table", "orders", "--named-backup", "b"], .no, "0 backups"),
             (["--named-backup", "b"], .usage, "exactly one --table"), (["--follow", "--at", "1m"], .usage, "takes no"),
             (["--verify", "--table", "orders"], .usage, "takes no"), (["--accept-damage"], .usage, "is for a backup"),
-        ] as [([String], ExitStatus, String)])
-    func `a restore that cannot succeed writes nothing`(options: [String], status: ExitStatus, text: String)
+        ] as [([String], toystore.ExitStatus, String)])
+    func `a restore that cannot succeed writes nothing`(options: [String], status: toystore.ExitStatus, text: String)
         async throws
     {
         try folder.removeData(of: 1)
