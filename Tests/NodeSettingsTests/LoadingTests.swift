@@ -57,10 +57,11 @@ import Testing
     func `an invalid value is rejected even if another source overrides it`(_ sample: Sample) throws {
         let (key, variable) = (sample.key, try sample.setting.variable)
         let (flag, mistake) = ([key: [sample.first]], key == "zone" ? "a b" : "?? ?")
+        let isPath = ["data-dir", "archive", "archive-key-file"].contains(key)
         let byVariable = refusal(flag, variables: [variable: mistake])
-        #expect(byVariable?.hasPrefix("\(variable): ") == true || key == "data-dir")
+        #expect(byVariable?.hasPrefix("\(variable): ") == true || isPath)
         let byFile = refusal(flag, file: "# comment\n\(key): '\(mistake)'")
-        #expect(byFile?.hasPrefix("node.yaml:2: \(key): ") == true || key == "data-dir")
+        #expect(byFile?.hasPrefix("node.yaml:2: \(key): ") == true || isPath)
     }
 
     @Test func `the last of several flags counts, except for seeds, which all count`() throws {
