@@ -151,7 +151,7 @@ import Testing
 
     @Test func `a later format, and an action without its table, are rejected`() {
         func later(_ value: some Packable) -> ByteBuffer {
-            ByteBuffer(bytes: [3] + value.packed.readableBytesView.dropFirst())
+            ByteBuffer(bytes: [99] + value.packed.readableBytesView.dropFirst())
         }
         #expect(throws: DecodingFailure.invalid("format")) { try Table(packed: later(table)) }
         #expect(throws: DecodingFailure.invalid("format")) { try StepContext.State(packed: later(StepContext.State())) }

@@ -105,10 +105,12 @@ final class SecondSite {
         for row in try cluster.liveRows() { add(row.key, row.value, to: "database 0") }
         for name in try ApplyDesk.answer(for: cluster.tables.perform(.list)).asNames.get() {
             let scan = TableRequest.perform(tables: [name]) { _ in [.page(PageRequest(table: 0, .segment(0, of: 1)))] }
-            guard case .performed(let tables, let results) = try cluster.tables.perform(scan).get(),
-                case .page(let rows, _) = try results[0].get()
+            // The scan's table is cached, and can have earlier settings.
+            guard case .performed(_, let results) = try cluster.tables.perform(scan).get(),
+                case .page(let rows, _) = try results[0].get(),
+                case .table(let table, _) = try cluster.tables.perform(.describe(name, withSizes: false)).get()
             else { throw ApplyFailure.malformed }
-            contents[name] = SamplePrimary.outline(of: tables[0])
+            contents[name] = SamplePrimary.outline(of: table)
             contents["the table \(name)"] = [:]
             for row in rows {
                 let values = try Item(packed: row.bytes).attributes.map(\.value)
