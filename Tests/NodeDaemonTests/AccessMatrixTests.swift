@@ -269,7 +269,7 @@ import WireFormat
                     try await client.rpc(.query, asPeer: true) { _ in }
                 }
                 #expect("\(refusal as Any)".contains("only a node with the secret can be a member"))
-                let known = [FrameKind.request, .query, .statistics, .backup, .security]
+                let known = [FrameKind.request, .query, .statistics, .backup, .security, .apply]
                 for kind in (16...40).map(FrameKind.init(rawValue:)) where !known.contains(kind) {
                     let frame = try? await client.rpc(kind) { AccessLedger().encode(into: &$0) }
                     #expect(frame?.flags.contains(.failure) != false, "\(kind)")

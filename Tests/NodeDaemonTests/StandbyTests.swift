@@ -79,7 +79,7 @@ extension ServedNode {
             }
             #expect(try await node.http("GET /v1/kv/k").hasPrefix("HTTP/1.1 503 "))
             #expect(try await node.http("GET /readyz?quorum=true").hasPrefix("HTTP/1.1 503 "))
-            #expect(try await node.redis("GET k", isAtomic: true).hasPrefix("-ERR "))
+            #expect(try await node.redis("GET k", isAtomic: true).hasPrefix("-REFUSED "))
         }
     }
 

@@ -131,7 +131,9 @@ struct RPCService: Sendable {
                 ClientOperation(accessing: [DynamoCall.Access(table: draft.table, writes: true)]), in: client)
         case .becomeStandby, .promote, .logbook(.orderBase), .logbook(.orderAdoption):
             try gate.admit(ClientOperation(.commit), in: client)
-        case .readRole, .findData, .readRecord, .swapRecord, .follow, .claim, .logbook(.report):
+        case .claim:
+            try gate.admit(ClientOperation(.restore, of: .all), in: client)
+        case .readRole, .findData, .readRecord, .swapRecord, .follow, .logbook(.report):
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)
