@@ -160,9 +160,14 @@ def check_points(program, place, *options):
         _, milliseconds, kind = name.split("-")
         instant = datetime.fromtimestamp(int(milliseconds) / 1000, UTC).isoformat()
         print(name, flush=True)
-        report = json.loads(subprocess.check_output(
+        restore = subprocess.run(
             [program, "restore", place, *options, "--table=left", "--table=right", "--replace", "--at", instant,
-             "--json"], timeout=300))
+             "--json"], stdout=subprocess.PIPE, timeout=300, check=False)
+        report = json.loads(restore.stdout)
+        # After a long outage, the last state of the tables is too old to stand for a partial point.
+        if kind == "partial" and "in a gap" in report.get("failure", ""):
+            continue
+        assert restore.returncode == 0, report
         assert report["point"]["number"] == point or kind == "partial", report
         total = check_sum(max(total, least.get(point, 0)))
 
