@@ -96,6 +96,21 @@ import Testing
         #expect(failure?.kind == .expired)
     }
 
+    @Test func `a read of changes goes on where its comparison has stopped`() throws {
+        let group = Batches()
+        group.limits.comparisonSteps = 20
+        for program in ["fill 1000", "snap 1", "clear, fill 1000", "set 999 changed"] { group.run(program) }
+        let rows = open(group) {}
+        var counts: [Int] = []
+        var next: ByteBuffer? = ByteBuffer()
+        while let start = next {
+            let read = try RangeRead([.all], within: KeyRange.all.from(start), of: rows, since: 1, byteLimit: 1 << 20)
+            counts.append(read.rows.count)
+            next = read.next
+        }
+        #expect(counts.first == 0 && counts.reduce(0, +) == 1)
+    }
+
     private func open(_ group: Batches, noteRead: @escaping () -> Void) -> GroupRows {
         let reader = PageReader(cache: group.cache) {
             noteRead()
