@@ -92,6 +92,28 @@ extension SecondSite {
         try site.expect(point: 2)
     }
 
+    @Test func `a table gets new settings although none of its items has changed`() throws {
+        let site = try SecondSite.stocked()
+        try site.followOnce()
+        site.primary.define(1, as: "orders", isProtected: true)
+        try site.primary.addPoint()
+        try site.followOnce()
+        try site.expect(point: 2)
+    }
+
+    @Test func `a load removes a deleted key again, because another replica may still have it`() throws {
+        let site = try SecondSite.stocked()
+        let key = ByteBuffer(string: "a")
+        try site.followOnce()
+        try site.addPoint(setting: "a", to: nil)
+        try site.followOnce()
+        let tombstone = try #require(site.cluster.objects[key])
+        try site.primary.addPoint(breaking: [.keys])
+        try site.followOnce()
+        try site.expect(point: 3)
+        #expect(site.cluster.objects[key] != tombstone)
+    }
+
     @Test(arguments: [false, true])
     func `a point with a missing file is not begun, and later bases lead past it`(isBroken: Bool) throws {
         let site = try SecondSite.stocked()
