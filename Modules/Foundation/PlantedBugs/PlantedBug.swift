@@ -642,6 +642,58 @@
     case brokenPartIsFollowed
     /// After a point was given up, a follower lists the plain keys while merges for that point are under way.
     case reloadOvertakesMerge
+    /// A step returns its notes to the mover without storing them.
+    case noteIsOnlyHandedOver
+    /// A transaction adds its notes to the outbox when it prepares.
+    case notePrecedesCommit
+    /// Only the last write of a series leaves a note.
+    case seriesLeavesOneNote
+    /// An item expires without a note.
+    case expiryLeavesNoNote
+    /// A write that changes nothing leaves a note.
+    case unchangedItemLeavesNote
+    /// The offsets of an outbox begin at 0 again once it is empty.
+    case emptyOutboxBeginsAgain
+    /// Writes go on however many notes wait.
+    case outboxHasNoBound
+    /// A log takes a note that it has already.
+    case appendIgnoresMark
+    /// A log takes a note before the earlier ones of its shard.
+    case appendPassesGap
+    /// A trim also removes the notes that the log does not have.
+    case trimPassesMark
+    /// Only writes make notes move.
+    case upkeepLeavesNotes
+    /// A stream is enabled before its fence has reached the shards.
+    case streamIsEnabledAtOnce
+    /// A stream is enabled while earlier transactions can still commit.
+    case enablingSkipsIntents
+    /// An iterator at the end does not wait for committed intents.
+    case latestSkipsIntents
+    /// An iterator at the end does not wait for the outboxes.
+    case latestSkipsOutboxes
+    /// A stream is closed while shards still accept its writers.
+    case closingSkipsFence
+    /// A stream is closed while intents have notes for it.
+    case closingSkipsIntents
+    /// A stream is closed while outboxes have notes for it.
+    case closingSkipsOutboxes
+    /// A record gets the runner's time, even if the previous one has a later time.
+    case streamTimeGoesBack
+    /// A reader whose next record is gone gets the later ones without an error.
+    case trimmedRecordsAreSkipped
+    /// A log grows while the disks are full.
+    case recordsKeepDiskFull
+    /// A table keeps its stream after a shard has lost rows, or has gone back.
+    case lossKeepsStream
+    /// Readers pass the records of a lost page without an error.
+    case lostRecordsAreSkipped
+    /// A trigger stores its position before its function has taken the records.
+    case triggerSavesBeforeDelivery
+    /// A trigger goes on after the record that its function has reported as failed.
+    case triggerSkipsFailedItem
+    /// A trigger that was taken over still stores its position.
+    case triggerOverwritesPosition
 
     #if PlantedBugs
     /// The bug that this process runs with. Only the thread that starts the simulation runs sets it, and only between

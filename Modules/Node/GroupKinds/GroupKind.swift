@@ -11,7 +11,7 @@ package enum GroupKind: Hashable, Sendable {
     case logbook
 
     package static let all: [GroupKind] =
-        DatabaseStep.databases.map(database) + TableGroup.all().map(tables) + [logbook]
+        DatabaseStep.databases.map(database) + TableGroup.all().map(tables) + [logbook] + TableGroup.logs.map(tables)
     package static let headKeys: [ByteBuffer] = all.map { GroupKeys.standard.head(of: $0.name) }
     private static let byName: [ByteBuffer: GroupKind] = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
 

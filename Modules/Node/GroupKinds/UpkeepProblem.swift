@@ -47,6 +47,7 @@ package struct UpkeepProblem: Sendable {
         case (.visit, .database): "remove expired keys"
         case (.visit, .tables(.shard)): "finish transactions and remove expired items"
         case (.visit, .tables(.catalogue)): "build indexes and remove deleted tables"
+        case (.visit, .tables(.log)): "remove old records of streams"
         case (.sweep, _): "free unused pages"
         case (.scrub, _), (.visit, .logbook): "check the stored pages"
         }

@@ -72,6 +72,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let sharedCommits: Self = Self(rawValue: 1 << 27)
     /// Reads heads of format 2, and takes part in snapshots, the archive and a standby.
     package static let snapshots: Self = Self(rawValue: 1 << 28)
+    /// Keeps the streams of tables, and reads their encryption settings.
+    package static let streams: Self = Self(rawValue: 1 << 29)
+    /// Stores its data on disks that its operator has declared encrypted. A setting adds it, and not the build.
+    package static let encryptedDisks: Self = Self(rawValue: 1 << 30)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -83,7 +87,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots,
+        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams,
     ]
 }
 

@@ -8,4 +8,6 @@ package struct TableCapabilities: Sendable {
     package var sharesCommits: Bool = false
     /// Why not all members can use another number of shards than 64, or `nil` if they can.
     package var shardingRefusal: String?
+    /// The same for streams.
+    package var streamRefusal: String?
 }

@@ -42,6 +42,18 @@ package struct TableLimits: Sendable {
     package var keptReplyBytes: Int = 2 << 20
     /// Results up to this size, such as a counter's value, last as long as their receipts.
     package var smallReplyBytes: Int = 128
+    /// The notes of a stream in one shard beyond which writes that store data are throttled.
+    package var outboxBytes: Int = 16 << 20
+    /// The notes that return with the output of a step, and those that are read or trimmed at once.
+    package var carriedNoteBytes: Int = 4 << 10
+    package var noteBatchBytes: Int = 256 << 10
+    /// The time between two rounds of a mover, in which notes gather for one step.
+    package var moverPause: Duration = .milliseconds(20)
+    /// The milliseconds for which a record or a disabled stream stays, and for which an iterator is valid.
+    package var recordAge: UInt64 = 86_400_000
+    package var iteratorAge: UInt64 = 900_000
+    /// The streams beyond which the catalogue forgets disabled ones early.
+    package var streamCount: Int = 10_000
 
     package init() {}
 
@@ -61,6 +73,8 @@ package struct TableLimits: Sendable {
 package enum TableGroup: Hashable, Sendable {
     case catalogue
     case shard(Int)
+    /// It has the records of some streams.
+    case log(Int)
 
     /// Returns the shards and then the catalogue; by default, all that a cluster can have.
     package static func all(shardCount: Int = TableLimits.shardCounts.upperBound) -> [TableGroup] {
@@ -71,6 +85,7 @@ package enum TableGroup: Hashable, Sendable {
         switch self {
         case .catalogue: ByteBuffer(string: "tables/catalogue")
         case .shard(let number): ByteBuffer(string: "tables/\(number)")
+        case .log(let number): ByteBuffer(string: "tables/log/\(number)")
         }
     }
 }

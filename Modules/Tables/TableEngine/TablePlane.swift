@@ -29,12 +29,14 @@ package final class TablePlane: StateMachine {
     private let calls: Calls
     private let catalogue: Catalogue
     private let visits: Visits
+    private let streams: StreamDesk
 
     /// Creates a plane. Those of one node share a pool. Each needs another seed, because IDs are drawn from it.
     package init(limits: TableLimits = TableLimits(), pool: OutputPool = OutputPool(), seed: UInt64) {
         calls = Calls(limits: limits, pool: pool, seed: seed)
         catalogue = Catalogue(calls)
         visits = Visits(catalogue: catalogue)
+        streams = StreamDesk(calls)
     }
 
     deinit {
@@ -96,6 +98,8 @@ package final class TablePlane: StateMachine {
             }
         case .standby(let request):
             StandbyTables(catalogue: catalogue).serve(request) { reply($0.mapError(\.failure)) }
+        case .stream(let request):
+            streams.serve(request) { reply($0.map { .stream($0) }.mapError(\.failure)) }
         case .list:
             calls.send(ListNames(), to: .catalogue) { reply($0.map { .names($0) }.mapError(\.failure)) }
         }

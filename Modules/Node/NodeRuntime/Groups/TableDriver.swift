@@ -97,6 +97,7 @@ final class TableDriver: @unchecked Sendable {
         plane.capabilities.limitsOutputs = areCounted
         plane.capabilities.sharesCommits = Capabilities.sharedCommits.refusal(by: view.ring.members) == nil
         plane.capabilities.shardingRefusal = Capabilities.tableShards.refusal(by: view.ring.members)
+        plane.capabilities.streamRefusal = Capabilities.streams.refusal(by: view.ring.members)
     }
 
     private func takeTurn() {

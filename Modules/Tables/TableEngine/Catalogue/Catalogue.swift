@@ -114,8 +114,8 @@ final class Catalogue {
             let stall = stalls[table.schema.name]
             return next(stall?.table == table ? stall?.setback : nil)
         }
-        let finish: Completion<[Done]> = { [self] result in
-            guard case .success = result else { return next(result.setback) }
+        let finish: Ending = { [self] setback in
+            guard setback == nil else { return next(setback) }
             var fenced: Table = table
             fenced.fence = nil
             fenced.isArriving = false
@@ -124,10 +124,13 @@ final class Catalogue {
                 complete(fenced, at: excerpt.version, then: next)
             }
         }
-        if table.isDeleting {
-            fence.spreadDespiteLoss(over: table.schema.sharding, through: calls, then: finish)
-        } else {
-            fence.spread(over: table.schema.sharding, through: calls, then: finish)
+        let sharding = table.schema.sharding
+        if table.isDeleting { return fence.spreadDespiteLoss(over: sharding, through: calls) { finish($0.setback) } }
+        fence.spread(over: sharding, through: calls) { [calls] result in
+            guard case .success = result, let stream = table.openStream else { return finish(result.setback) }
+            StreamBarrier(stream: stream.id, sharding: sharding, calls: calls).settleWriters(of: table.schema.id) {
+                finish($0.setback)
+            }
         }
     }
 

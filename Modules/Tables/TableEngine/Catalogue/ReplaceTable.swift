@@ -4,8 +4,8 @@ import RowGroups
 import StateMachines
 import TableItems
 
-/// Swaps a table's entry. If the table gains or loses a space, the catalogue gets its next version, and the entry the
-/// work that follows.
+/// Swaps a table's entry. If the table gains or loses a space or a stream, the catalogue gets its next version, and the
+/// entry the work that follows.
 struct ReplaceTable: Step {
     enum Answer {
         /// The excerpt has the new entry, if there is one.
@@ -35,12 +35,15 @@ struct ReplaceTable: Step {
         }
         if let old {
             table.schema.sharding = old.schema.sharding
-            if old.spaces != table.spaces { try planWork(for: &table, after: old, in: context) }
+            if old.spaces != table.spaces || old.openStream != table.openStream {
+                try planWork(for: &table, after: old, in: context)
+            }
         } else {
             guard try context.rows.count(in: RowKeys.all(.item)) < Table.countLimit else { return .tooManyTables }
             try FindSharding.settle(for: &table, in: context)
             (table.creationTime, context.addsData) = (context.time.wall, true)
         }
+        try context.streams.follow(old, to: &table)
         try context.rows.set(key, to: table.packed)
         try context.receipts.add([.done(report: table.packed)], of: request)
         return .replaced(Excerpt(version: context.state.version, tables: [table]))
@@ -53,6 +56,7 @@ struct ReplaceTable: Step {
             version: context.state.version, dropped: (old.fence?.dropped ?? []) + before.filter { !after.contains($0) })
         table.building = after.filter { old.building.contains($0) || !before.contains($0) }
         if !after.allSatisfy(before.contains) { (table.builtRow, context.addsData) = (nil, true) }
+        if table.openStream != nil, table.openStream != old.openStream { context.addsData = true }
     }
 }
 

@@ -38,7 +38,7 @@ package struct Table: Equatable, Sendable {
 
     package var shardCount: Int { schema.sharding.count }
 
-    /// What another cluster needs to create the same table: its schema without IDs and shards, and its settings.
+    /// What a restore needs to create the same table: its schema without IDs, shards and stream, and its settings.
     package var definition: Table {
         var bare = TableSchema(name: schema.name, key: schema.key, indexes: schema.indexes)
         for place in bare.indexes.indices { bare.indexes[place].id = 0 }
@@ -48,6 +48,11 @@ package struct Table: Equatable, Sendable {
 
     /// Whether requests for items find it.
     package var hasItems: Bool { !isDeleting && !isPlaceholder }
+
+    /// Whether it has a stream, and writers from before its last change may still be at work.
+    package var isStreamSettling: Bool { fence != nil && openStream != nil }
+
+    var openStream: StreamSchema? { isDeleting ? nil : schema.enabledStream }
 
     var hasWork: Bool { fence != nil || !building.isEmpty }
 
@@ -65,6 +70,10 @@ package struct Table: Equatable, Sendable {
         if var expiry = table.schema.expiry {
             fill(&expiry.id)
             table.schema.expiry = expiry
+        }
+        if var stream = table.schema.stream {
+            fill(&stream.id)
+            table.schema.stream = stream
         }
         return table
     }

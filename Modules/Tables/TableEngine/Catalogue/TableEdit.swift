@@ -26,6 +26,11 @@ struct TableEdit {
             let old: Table? = excerpt.tables.first
             do throws(TableError) {
                 let new = try change(old).withIDs(from: &catalogue.calls.generator)
+                if let refusal = catalogue.calls.capabilities.streamRefusal,
+                    new.schema.stream?.id != old?.schema.stream?.id
+                {
+                    throw .validation("The table cannot have a stream yet. \(refusal)")
+                }
                 if old == nil { create(new, at: excerpt.version) } else { replace(old, by: new) }
             } catch {
                 reject(with: error)
@@ -56,7 +61,11 @@ struct TableEdit {
             case .replaced(let excerpt):
                 guard let table = excerpt.tables.first else { return completion(.failure(.malformed)) }
                 catalogue.remember(excerpt)
-                catalogue.complete(table, at: excerpt.version) { _ in completion(.success(.table(table, sizes: nil))) }
+                catalogue.complete(table, at: excerpt.version) { setback in
+                    let reply: Ending = { _ in completion(.success(.table(table, sizes: nil))) }
+                    guard setback == nil, old?.openStream != nil, table.openStream == nil else { return reply(nil) }
+                    StreamClosing(table: name, calls: catalogue.calls).run(then: reply)
+                }
             case .outdated: run()
             case .tooManyTables: reject(with: Table.tooMany)
             case .repeated(let receipt): end(with: receipt.results.first)

@@ -53,6 +53,7 @@ final class Calls {
     let limits: TableLimits
     let outputs: OutputBudget
     let lines: WriteLines = WriteLines()
+    private let mover: Mover = Mover()
     var generator: SeededGenerator
     var now: Instant = .zero
     var effects: [TableEffect] = []
@@ -88,7 +89,7 @@ final class Calls {
         lastCall += 1
         steps[lastCall] = { [unowned self] outcome in
             if let room { outputs.settle(room, with: outcome) }
-            let result: Result<Own.Answer, Setback> = answer(in: outcome, for: table)
+            let result: Result<Own.Answer, Setback> = answer(in: outcome, from: group, for: table)
             next(Own.isRead ? result.mapError(\.withoutEffect) : result)
         }
         var request: GroupRequest = GroupRequest(
@@ -98,9 +99,12 @@ final class Calls {
     }
 
     func pause(_ backoff: inout Backoff, then next: @escaping () -> Void) {
+        pause(for: backoff.fail(base: .milliseconds(2), limit: .milliseconds(128), using: &generator), then: next)
+    }
+
+    func pause(for delay: Duration, then next: @escaping () -> Void) {
         lastCall += 1
         pauses[lastCall] = next
-        let delay: Duration = backoff.fail(base: .milliseconds(2), limit: .milliseconds(128), using: &generator)
         alarms.insert(Alarm(time: now.advanced(by: delay), call: lastCall))
     }
 
@@ -136,13 +140,19 @@ final class Calls {
             .invalid, "\(failure.reason). This node has --table-shards \(limits.shardCount). \(shardingRefusal)")
     }
 
-    private func answer<Answer: Packable>(in outcome: GroupOutcome, for table: String) -> Result<Answer, Setback> {
+    private func answer<Answer: Packable>(in outcome: GroupOutcome, from group: TableGroup, for table: String)
+        -> Result<Answer, Setback>
+    {
         switch outcome {
         case .notApplied(let failure): return .failure(.failed(.notApplied(explain(failure))))
         case .unknown(let failure): return .failure(.failed(.unknown(failure)))
         case .done(var output):
             do {
-                let kind: OutputKind = try output.unpack()
+                var kind: OutputKind = try output.unpack()
+                if kind == .handover, case .shard(let shard) = group {
+                    mover.receive(try output.unpack(), from: shard, through: self)
+                    kind = try output.unpack()
+                }
                 if kind == .collision { effects.append(.reportCollision(table: table)) }
                 guard kind == .laterVersion else { return .success(try Answer(packed: output)) }
                 latestVersion = max(latestVersion, try Int(packed: output))

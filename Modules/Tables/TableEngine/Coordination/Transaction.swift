@@ -122,7 +122,7 @@ final class Transaction {
         calls.send(step, to: .shard(plan.home), table: plan.table) { [self] result in
             switch result {
             case .success(let answer) where answer.isCommitted:
-                errand.finish(attempt, in: others, isDeferred: true)
+                errand.finish(attempt, in: others, isDeferred: !plan.hasNotesBeyondHome)
                 for part in late { Self.run(WritePlan(part.work, in: part.shard), for: errand) { _ in } }
                 end(with: results, isRepetition: false)
             case .success(let answer):

@@ -1,3 +1,4 @@
+import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -19,10 +20,14 @@ struct Visits {
         switch group {
         case .catalogue:
             forEachTable(of: LookUp(findsWork: true), catalogue.complete) { setback in
-                Drafts(catalogue: catalogue).tidy { end(with: setback ?? $0) }
+                Drafts(catalogue: catalogue).tidy { other in
+                    StreamClosing(table: nil, calls: calls).run { end(with: setback ?? other ?? $0) }
+                }
             }
         case .shard(let shard):
             tidy(shard, ifBehind: { wait = .zero }, then: end)
+        case .log:
+            calls.send(TidyLogs(), to: group) { next($0.map { $0 ? .zero : nil }.mapError(\.cause)) }
         }
     }
 
@@ -42,7 +47,12 @@ struct Visits {
                     if setback == nil, found.committed.count == Tidy.attemptLimit {
                         return tidy(shard, ifBehind: ifBehind, then: next)
                     }
-                    expire(found.expiring, in: shard, ifBehind: ifBehind) { next(settled.setback ?? setback ?? $0) }
+                    gatherEndings(PlantedBug.upkeepLeavesNotes.isPlanted ? [] : found.outboxes) {
+                        Drain(stream: $0.stream, shard: shard, calls: calls).empty(before: $0.end, then: $1)
+                    } then: { moving in
+                        let first = settled.setback ?? setback ?? moving
+                        expire(found.expiring, in: shard, ifBehind: ifBehind) { next(first ?? $0) }
+                    }
                 }
             }
         }

@@ -76,6 +76,14 @@ struct WritePlan {
     var home: Int { parts[0].shard }
     var places: [Int] { parts.flatMap(\.places) }
 
+    /// Whether the readers of a stream wait for the resolution of the other shards.
+    var hasNotesBeyondHome: Bool {
+        parts.contains { part in
+            guard part.shard != home, case .items(let schemas, _) = part.work else { return false }
+            return schemas.contains { $0.enabledStream != nil }
+        }
+    }
+
     /// The part of a home that only creates the record.
     private var opening: Part { Part(shard: home, work: .items([], []), places: []) }
 

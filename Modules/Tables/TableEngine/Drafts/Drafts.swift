@@ -20,6 +20,7 @@ struct Drafts {
             calls.send(FindSource(table: table), to: .catalogue) { next($0.map { .source($0) }) }
         case .begin(let definition):
             var table: Table = definition.withIDs(from: &calls.generator)
+            table.schema.stream = nil
             table.schema.sharding = Sharding(count: calls.limits.shardCount)
             let name: DraftName = DraftName(table: table.schema.name, id: table.schema.id)
             send(.begin(table), of: name) { result in

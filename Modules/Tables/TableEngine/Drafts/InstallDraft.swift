@@ -30,6 +30,7 @@ struct InstallDraft: Step {
         // It drops nothing, so damage in the old table does not keep the new one from arriving.
         table.fence = Fence(version: context.state.version, dropped: [])
         table.isArriving = true
+        try context.streams.follow(old, to: &table)
         try context.rows.set(key, to: table.packed)
         try noteSource(in: context)
         return .installed

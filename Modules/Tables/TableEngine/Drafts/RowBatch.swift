@@ -85,7 +85,7 @@ struct Load: Step {
         context.addsData = true
         for (count, row) in rows.enumerated() {
             guard context.rows.hasRoom else { return count }
-            try row.apply(to: context.rows)
+            try row.apply(in: context)
         }
         return rows.count
     }

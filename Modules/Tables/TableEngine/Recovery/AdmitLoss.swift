@@ -4,7 +4,7 @@ import StateMachines
 import TableItems
 
 /// Finds the tables that may have rows in some ranges of a shard. If all of them may lose those, it gives them new
-/// indexes to build, and discards such drafts.
+/// indexes to build and new streams, and discards such drafts.
 struct AdmitLoss: Step {
     struct Answer {
         let tables: [String]
@@ -28,7 +28,7 @@ struct AdmitLoss: Step {
             return true
         }
         let names = tables.map(\.schema.name)
-        guard hasConsent(of: names) else { return Answer(tables: names, version: nil) }
+        guard consent.covers(names) else { return Answer(tables: names, version: nil) }
         try context.raiseVersion(to: leastVersion)
         try context.scan(RowKeys.all(.draft)) { key, value throws(GroupFailure) in
             if case .open(let table, _) = try StoredDraft(stored: value), affects(table) {
@@ -38,24 +38,27 @@ struct AdmitLoss: Step {
         }
         try context.raiseVersion(to: context.state.version + 1)
         var generator = SeededGenerator(seed: context.rows.seed)
-        for table in tables where table.spaces.count > 1 && !PlantedBug.lossKeepsIndexes.isPlanted {
-            let next = table.withNewIndexes(at: context.state.version, from: &generator)
-            try context.rows.set(LookUp.key(of: table.schema.name), to: next.packed)
+        if ranges.contains(.all), !PlantedBug.lossKeepsStream.isPlanted {
+            // The catalogue may have lost the tables of some.
+            for stream in try context.streams.all() { try context.streams.disable(stream) }
+        }
+        for table in tables {
+            var next = table
+            if table.spaces.count > 1, !PlantedBug.lossKeepsIndexes.isPlanted {
+                next = table.withNewIndexes(at: context.state.version, from: &generator)
+            }
+            if table.openStream != nil, !PlantedBug.lossKeepsStream.isPlanted {
+                next = try context.streams.renew(in: next, from: &generator)
+            }
+            if next != table { try context.rows.set(LookUp.key(of: table.schema.name), to: next.packed) }
         }
         return Answer(tables: names, version: context.state.version)
     }
 
-    private func hasConsent(of names: [String]) -> Bool {
-        switch consent {
-        case .nobody: false
-        case .tables(let given): Set(names).isSubset(of: given) || PlantedBug.lossNeedsNoConsent.isPlanted
-        case .all: true
-        }
-    }
-
     /// A lost record or receipt may be that of any table's write.
     private func affects(_ table: Table) -> Bool {
-        let rows: [KeyRange] = table.spaces.flatMap { [RowKeys.all(.item, in: $0), RowKeys.all(.expiry, in: $0)] }
+        var rows: [KeyRange] = table.spaces.flatMap { [RowKeys.all(.item, in: $0), RowKeys.all(.expiry, in: $0)] }
+        if let stream = table.openStream { rows += Outbox.rows(of: stream.id) }
         let intents: [KeyRange] = rows.map { Intents.keys(on: $0) }
         let needed: [KeyRange] = rows + intents + [RowKeys.all(.record), RowKeys.all(.receipt)]
         return !table.isDeleting && needed.contains { own in ranges.contains { $0.overlap(with: own) != nil } }

@@ -31,6 +31,8 @@ struct Mend: Step {
             // A backfill cannot pass a gap, but it may have used the rows that would go back.
             guard isOfCatalogue || before.state.version < version else { return false }
             try before.rows.goBack(toDraft: draft)
+            // Their stream may have these notes already, under other offsets.
+            try before.rows.remove(Intents.keys(on: RowKeys.all(.note)))
         }
         let context = try StepContext(before.rows, at: before.time, limits: before.limits)
         let generation = try lastGeneration(in: context.rows)
@@ -65,17 +67,24 @@ struct Mend: Step {
 
 extension Mend {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        loss = try buffer.unpack() ? .earlierState(draft: buffer.unpack()) : .gaps(buffer.unpack())
+        loss = try buffer.unpack()
         version = try buffer.unpack()
         isOfCatalogue = try buffer.unpack()
         setting = try buffer.unpack()
     }
 
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(loss, version, isOfCatalogue, setting) }
+}
+
+extension Mend.Loss: Packable {
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+        self = try buffer.unpack() ? .earlierState(draft: buffer.unpack()) : .gaps(buffer.unpack())
+    }
+
     func encode(into buffer: inout ByteBuffer) {
-        switch loss {
+        switch self {
         case .gaps(let gaps): buffer.pack(false, gaps)
         case .earlierState(let draft): buffer.pack(true, draft)
         }
-        buffer.pack(version, isOfCatalogue, setting)
     }
 }

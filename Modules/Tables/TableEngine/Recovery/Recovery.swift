@@ -68,6 +68,7 @@ struct Recovery {
         guard group != .catalogue else {
             return consent == .all ? mendCatalogue(loss, then: next) : next(.success(RecoveryReport()))
         }
+        if case .log = group { return LogRecovery(group: group, calls: calls).accept(loss, with: consent, then: next) }
         admit(loss.ranges, with: consent) { result in
             guard let admission = result.value(else: next) else { return }
             let report = RecoveryReport(tables: admission.tables, isAccepted: admission.version != nil)
@@ -136,6 +137,7 @@ struct Recovery {
     /// Brings the current fence to a shard, and drops the spaces that the catalogue does not know. The shard is asked
     /// first, or the rows of a table that is created meanwhile would be among them.
     private func dropOrphans(then next: @escaping Completion<Done>) {
+        if case .log = group { return LogRecovery(group: group, calls: calls).closeOrphans(then: next) }
         guard case .shard(let shard) = group else { return next(.success(Done())) }
         calls.send(ListSpaces(), to: group) { result in
             guard let spaces = result.value(else: next) else { return }

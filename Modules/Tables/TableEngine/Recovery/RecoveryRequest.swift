@@ -1,7 +1,8 @@
+import PlantedBugs
 import StateMachines
 import TableItems
 
-/// An operator's request about what one group has lost. The catalogue has to come before the shards.
+/// An operator's request about what one group has lost. The catalogue has to come before the others.
 package struct RecoveryRequest: Sendable {
     /// Whose data may be given up.
     package enum Consent: Equatable, Sendable {
@@ -9,6 +10,14 @@ package struct RecoveryRequest: Sendable {
         case nobody
         case tables([String])
         case all
+
+        func covers(_ names: [String]) -> Bool {
+            switch self {
+            case .nobody: false
+            case .tables(let given): Set(names).isSubset(of: given) || PlantedBug.lossNeedsNoConsent.isPlanted
+            case .all: true
+            }
+        }
     }
 
     package enum Work: Sendable {

@@ -26,10 +26,17 @@ package enum TableRequest: Sendable {
     case recover(RecoveryRequest)
     /// Answered by `standby`, or by `draft` or `names` if it is about those.
     indirect case standby(StandbyRequest)
+    /// Answered by `stream`.
+    indirect case stream(StreamRequest)
 
     /// Whether any plane of a node may serve it. The other requests go to the plane that makes the visits, because they
     /// can begin a backfill, which a visit must not begin again.
-    package var suitsAnyPlane: Bool { if case .perform = self { true } else { false } }
+    package var suitsAnyPlane: Bool {
+        switch self {
+        case .perform, .stream: true
+        default: false
+        }
+    }
 }
 
 package enum TableAnswer: Sendable {
@@ -40,6 +47,7 @@ package enum TableAnswer: Sendable {
     case draft(DraftAnswer)
     case recovery(RecoveryReport)
     case standby(StandbyAnswer)
+    indirect case stream(StreamAnswer)
 }
 
 package typealias TableOutcome = Result<TableAnswer, TableFailure>

@@ -1,4 +1,5 @@
 import Causality
+import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -23,7 +24,7 @@ struct RowChange: Packable {
     let key: ByteBuffer
     /// The row's next value, which may be none; `nil` if the row is only held.
     let next: ByteBuffer??
-    /// Whether the row belongs to an index or a time to live.
+    /// Whether the row belongs to an index, a time to live or a stream.
     let isEntry: Bool
 
     init(_ key: ByteBuffer, next: ByteBuffer??, isEntry: Bool = false) {
@@ -43,9 +44,15 @@ struct RowChange: Packable {
     var byteCount: Int { key.readableBytes + (next??.readableBytes ?? 0) }
     var isSetting: Bool { next.map { $0 != nil } ?? false }
 
-    func apply(to rows: GroupRows) throws(GroupFailure) {
+    /// The stream to whose outbox it adds a note, in place of a row with its key.
+    var stream: UInt64? {
+        key.getInteger(at: key.readerIndex) == RowKeys.Tag.note.rawValue ? RowKeys.number(0, in: key) : nil
+    }
+
+    func apply(in context: StepContext) throws(GroupFailure) {
         guard let next else { return }
-        if let next { try rows.set(key, to: next) } else { try rows.remove(key) }
+        if let stream, let next { return try Outbox.add(next, to: stream, in: context) }
+        if let next { try context.rows.set(key, to: next) } else { try context.rows.remove(key) }
     }
 }
 
@@ -94,6 +101,7 @@ struct Intents {
     }
 
     func add(_ change: RowChange, of attempt: Attempt) throws(GroupFailure) {
+        if PlantedBug.notePrecedesCommit.isPlanted, change.stream != nil { return try change.apply(in: context) }
         try context.rows.set(Self.key(on: change.key), to: Intent(change, of: attempt, time: context.time.wall).packed)
     }
 
@@ -107,7 +115,7 @@ struct Intents {
         }
         for (row, intent) in (own.filter(\.intent.isEntry) + own.filter { !$0.intent.isEntry }).prefix(limit) {
             try context.rows.remove(Self.key(on: row))
-            if committed.contains(intent.attempt) { try RowChange(row, next: intent.next).apply(to: context.rows) }
+            if committed.contains(intent.attempt) { try RowChange(row, next: intent.next).apply(in: context) }
         }
         return own.count <= limit
     }

@@ -17,6 +17,12 @@ enum RowKeys {
         case draft = 8
         case source = 9
         case standby = 10
+        case stream = 11
+        case outbox = 12
+        case note = 13
+        case checkpoint = 14
+        case log = 15
+        case logged = 16
     }
 
     static let hashes: Range<Int> = 0..<1 << 32

@@ -15,13 +15,16 @@ struct Series {
     /// The `ItemChange` of each. They stay packed, because a waiting step is decoded whenever its item changes hands.
     var changes: [ByteBuffer] = []
 
-    /// Returns the report, and the item before and after the writes.
-    func apply(in context: StepContext) throws(GroupFailure) -> (report: Report, old: Item?, new: Item?) {
+    /// Returns the report, the item before and after the writes, and the notes for its stream.
+    func apply(in context: StepContext) throws(GroupFailure) -> (
+        report: Report, old: Item?, new: Item?, notes: [ByteBuffer]
+    ) {
         let stored: StoredItem? = try context.value(for: row)
         var old: Item? = if let stored { try Item(stored: stored.bytes) } else { nil }
         var item = old
         var report: Report = []
         var digests: Set<ByteBuffer> = []
+        var notes: [ByteBuffer] = []
         var byteCount = 0
         for (name, bytes) in zip(names, changes) where byteCount < context.limits.seriesBytes {
             if let name {
@@ -35,6 +38,10 @@ struct Series {
             if PlantedBug.seriesSkipsEntries.isPlanted { old = item }
             do {
                 let applied = try change.apply(to: item, in: schema)
+                if let note = ChangeNote(from: item, to: applied.item, in: schema)?.packed {
+                    notes.append(note)
+                    byteCount += note.readableBytes
+                }
                 item = applied.item
                 report.append(.done(report: applied.report))
                 byteCount += applied.report.readableBytes
@@ -43,7 +50,7 @@ struct Series {
                 byteCount += error.packedItem?.readableBytes ?? 0
             }
         }
-        return (report, old, item)
+        return (report, old, item, notes)
     }
 }
 

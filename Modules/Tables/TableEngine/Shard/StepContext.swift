@@ -50,6 +50,7 @@ final class StepContext {
     var sharesInvocation: Bool = false
     /// Whether such a request ends with this step, or has waited in vain and may give up.
     var reportsCollision: Bool = false
+    var handover: Handover = Handover()
 
     init(_ rows: GroupRows, at time: CommonTime, limits: TableLimits) throws(GroupFailure) {
         (self.rows, self.time, self.limits) = (rows, time, limits)
@@ -58,6 +59,7 @@ final class StepContext {
 
     var intents: Intents { Intents(context: self) }
     var receipts: Receipts { Receipts(context: self) }
+    var streams: StreamEntries { StreamEntries(context: self) }
     /// The generations that have receipts, the later one first.
     var generations: [UInt64] { [state.generation, state.generation &- 1] }
 
@@ -66,6 +68,9 @@ final class StepContext {
 
     /// Returns whether a time is far from now, in either direction, so that a wrong clock does not block an item.
     func isOverdue(_ start: UInt64, by age: UInt64) -> Bool { max(start, time.wall) - min(start, time.wall) >= age }
+
+    /// Returns whether more than some milliseconds have surely passed.
+    func hasPassed(_ age: UInt64, since start: UInt64) -> Bool { certainTime > start && certainTime - start > age }
 
     func changeState(_ change: (inout State) -> Void) throws(GroupFailure) {
         change(&state)
@@ -79,6 +84,10 @@ final class StepContext {
     func value<Value: Packable>(for key: ByteBuffer) throws(GroupFailure) -> Value? {
         guard let bytes = try rows.value(for: key) else { return nil }
         return try Value(stored: bytes)
+    }
+
+    func values<Value: Packable>(in range: KeyRange) throws(GroupFailure) -> [Value] {
+        try rows.rows(in: range, limit: .max).map { row throws(GroupFailure) in try Value(stored: row.value) }
     }
 
     /// Visits the rows of a range until `visit` returns false. It reads few more than that, because they may be large.

@@ -67,6 +67,7 @@ struct WriteDraft {
         let next: StoredItem? = new.map { StoredItem($0, stamp: context.rows.seed) }
         own.append(RowChange(action.row, next: .some(next?.packed)))
         itemBytes += max((next?.byteCount ?? 0) - (stored?.byteCount ?? 0), 0)
+        if let note = ChangeNote(from: old, to: new, in: schema) { add([note.packed], on: action.row, in: schema) }
         if new != nil || isSole || !PlantedBug.transactionLeavesEntries.isPlanted {
             changeEntries(of: action.row, from: old, to: new, in: schema)
         }
@@ -80,6 +81,9 @@ struct WriteDraft {
         let next = applied.new.map { StoredItem($0, stamp: context.rows.seed) }
         own.append(RowChange(series.row, next: .some(next?.packed)))
         changeEntries(of: series.row, from: applied.old, to: applied.new, in: series.schema)
+        add(
+            PlantedBug.seriesLeavesOneNote.isPlanted ? applied.notes.suffix(1) : applied.notes, on: series.row,
+            in: series.schema)
         return applied.report
     }
 
@@ -117,7 +121,13 @@ struct WriteDraft {
             guard try context.intents.intent(on: row) == nil else { return true }
             if time + Self.oldestExpiry > now, let value = try context.rows.value(for: row) {
                 own.append(RowChange(row, next: .some(nil)))
-                changeEntries(of: row, from: try item(in: value), to: nil, in: schema)
+                let old = try item(in: value)
+                changeEntries(of: row, from: old, to: nil, in: schema)
+                if let note = ChangeNote(from: old, to: nil, isExpiry: true, in: schema),
+                    !PlantedBug.expiryLeavesNoNote.isPlanted
+                {
+                    add([note.packed], on: row, in: schema)
+                }
             } else {
                 own += [RowChange(row, next: nil), RowChange(key, next: .some(nil), isEntry: true)]
             }
@@ -160,6 +170,11 @@ struct WriteDraft {
         guard before != after else { return }
         if let before { addEntry(RowKeys.key(.expiry, expiry.id, before, rest: row), nil, isOwn: true) }
         if let after { addEntry(RowKeys.key(.expiry, expiry.id, after, rest: row), ByteBuffer(), isOwn: true) }
+    }
+
+    private mutating func add(_ notes: [ByteBuffer], on row: ByteBuffer, in schema: TableSchema) {
+        guard let stream = schema.stream?.id else { return }
+        own += notes.enumerated().map { Outbox.change(adding: $1, on: row, place: $0, to: stream) }
     }
 
     private mutating func addEntry(_ key: ByteBuffer, _ value: ByteBuffer?, isOwn: Bool) {

@@ -66,7 +66,8 @@ struct Prepare: Step {
         guard draft.itemBytes <= TableLimits.transactionBytes else { return .tooLarge }
         let isRejected: Bool = draft.results.contains { $0.error != nil }
         let (own, foreign): ([RowChange], [RowChange]) = isRejected ? ([], []) : (draft.own, draft.foreign)
-        context.addsData = own.contains(where: \.isSetting)
+        context.addsData = own.contains { $0.isSetting && $0.stream == nil }
+        try Outbox.checkRoom(for: own, in: context)
         context.freesLessThanReceipt =
             opening?.name != nil && (draft.itemBytes < Self.receiptBytes || own.allSatisfy { $0.next == nil })
         if work.series != nil { context.freesLessThanReceipt = true }
@@ -74,7 +75,7 @@ struct Prepare: Step {
             try Self.checkSize(ofHome: own)
             try Record.remove(opening.finished, in: context)
             if opening.isSole, foreign.isEmpty {
-                for change in own { try change.apply(to: context.rows) }
+                for change in own { try change.apply(in: context) }
                 if isRejected {
                     try context.receipts.add(rejection: draft.results, of: opening.name)
                 } else {

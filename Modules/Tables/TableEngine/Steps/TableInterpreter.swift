@@ -8,7 +8,8 @@ import TableItems
 ///
 ///     program   perhaps 127 and the limit of the output n · perhaps 126 and a follower's point 8 ·
 ///               kind n · optional version n · the step
-///     output    0 · the answer,   or   1 · the group's later version n,   or   2 · the answer after a collision
+///     output    perhaps 3 and the runs of a handover… ·
+///               0 · the answer,   or   1 · the group's later version n,   or   2 · the answer after a collision
 protocol Step: Packable {
     associatedtype Answer: Packable
 
@@ -48,9 +49,26 @@ enum StepKind: Int {
     case findSharding = 24
     case readValues = 30
     case swapStandbyRecord = 31
+    case surveyOutbox = 32
+    case readNotes = 33
+    case trimOutbox = 34
+    case dropOutbox = 35
+    case listOutboxes = 36
+    case appendNotes = 37
+    case inspectLog = 38
+    case readLog = 39
+    case changeLog = 40
+    case listLogs = 41
+    case tidyLogs = 42
+    case listCheckpoints = 43
+    case swapCheckpoint = 44
+    case findStreams = 45
+    case tidyStreams = 46
+    case breakStream = 47
+    case mendLogs = 48
 
     /// Whether the step runs even if the group's state is lost.
-    var expectsLoss: Bool { self == .findGaps || self == .mend || self == .readRest }
+    var expectsLoss: Bool { self == .findGaps || self == .mend || self == .mendLogs || self == .readRest }
 }
 
 /// The first number of an output.
@@ -58,6 +76,7 @@ enum OutputKind: Int, Packable {
     case answer = 0
     case laterVersion = 1
     case collision = 2
+    case handover = 3
 }
 
 /// The answer of a step that has nothing to tell.
@@ -128,6 +147,23 @@ package enum TableInterpreter {
         case .findSharding: try run(FindSharding.self)
         case .readValues: try run(ReadValues.self)
         case .swapStandbyRecord: try run(SwapStandbyRecord.self)
+        case .surveyOutbox: try run(SurveyOutbox.self)
+        case .readNotes: try run(ReadNotes.self)
+        case .trimOutbox: try run(TrimOutbox.self)
+        case .dropOutbox: try run(DropOutbox.self)
+        case .listOutboxes: try run(ListOutboxes.self)
+        case .appendNotes: try run(AppendNotes.self)
+        case .inspectLog: try run(InspectLog.self)
+        case .readLog: try run(ReadLog.self)
+        case .changeLog: try run(ChangeLog.self)
+        case .listLogs: try run(ListLogs.self)
+        case .tidyLogs: try run(TidyLogs.self)
+        case .listCheckpoints: try run(ListCheckpoints.self)
+        case .swapCheckpoint: try run(SwapCheckpoint.self)
+        case .findStreams: try run(FindStreams.self)
+        case .tidyStreams: try run(TidyStreams.self)
+        case .breakStream: try run(BreakStream.self)
+        case .mendLogs: try run(MendLogs.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")
@@ -135,6 +171,11 @@ package enum TableInterpreter {
         // An older writer would not remove the entries that this one has added to a new index.
         if let version, rows.hasWritten, !PlantedBug.newerWriterLeavesFence.isPlanted {
             try context.raiseVersion(to: version)
+        }
+        if !context.handover.runs.isEmpty {
+            let answer = exchange(&output, with: ByteBuffer(capacity: 512))
+            output.pack(OutputKind.handover, context.handover.runs)
+            output.writeImmutableBuffer(answer)
         }
         var end: ProgramEnd = ProgramEnd(output, awaiting: context.awaited.map { [$0] } ?? [])
         end.wakesAtRemoval = true

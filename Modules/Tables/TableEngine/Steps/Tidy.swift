@@ -12,6 +12,8 @@ struct Tidy: Step {
         var shards: [[Int]] = []
         /// The spaces that have expired items.
         var expiring: [UInt64] = []
+        /// The outboxes that have notes.
+        var outboxes: [Outbox] = []
     }
 
     static let kind: StepKind = .tidy
@@ -47,6 +49,9 @@ struct Tidy: Step {
             rest = RowKeys.all(.expiry, in: space).end.map(range.from)
         }
         if !answer.expiring.isEmpty, try StandbyMark.suspendsExpiry(in: context.rows) { answer.expiring = [] }
+        // Lost items can share a page with this range, and must not hold up the rest.
+        answer.outboxes = try context.rows.skippingLoss { () throws(GroupFailure) in try Outbox.filled(in: context) }
+            .value
         return answer
     }
 }
@@ -61,9 +66,14 @@ extension Tidy.Answer: Packable {
         (holders, committed, shards, expiring) = try (
             buffer.unpack(), buffer.unpack(), buffer.unpack(), buffer.unpack()
         )
+        if buffer.readableBytes > 0 { outboxes = try buffer.unpack() }
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(holders, committed, shards, expiring) }
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.pack(holders, committed, shards, expiring)
+        // Release 0.5 reads no more.
+        if !outboxes.isEmpty { buffer.pack(outboxes) }
+    }
 }
 
 extension Array where Element: Hashable {

@@ -42,7 +42,8 @@ package final class IdealTables {
     /// Lets some time pass, and then visits each group.
     package func wait(_ duration: Duration) {
         now = now.advanced(by: duration)
-        for group in limits.groups { _ = handle(.visitIsDue(group), by: planes[0]) }
+        let logs = TableGroup.logs.filter { groups[$0.name] != nil }
+        for group in limits.groups + logs { _ = handle(.visitIsDue(group), by: planes[0]) }
     }
 
     private func handle(_ event: TableEvent, by plane: TablePlane) -> TableOutcome? {

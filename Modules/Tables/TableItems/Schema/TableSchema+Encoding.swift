@@ -4,20 +4,22 @@ extension TableSchema: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         (id, name, key) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         indexes = try buffer.unpack()
-        let flags = try buffer.decodeCount(limit: 3, "flags")
+        let flags = try buffer.decodeCount(limit: 7, "flags")
         if flags & 1 != 0 { expiry = try ExpirySchema(decoding: &buffer) }
         if flags & 2 != 0 {
             sharding = try buffer.unpack()
             guard sharding != .standard else { throw .invalid("shards") }
         }
+        if flags & 4 != 0 { stream = try StreamSchema(decoding: &buffer) }
     }
 
-    /// Release 0.5 rejects the second flag, so it never looks for an item in the wrong shard.
+    /// Release 0.5 rejects all flags but the first, so it never uses the wrong shard, or writes without a note.
     package func encode(into buffer: inout ByteBuffer) {
-        let flags: Int = (expiry == nil ? 0 : 1) | (sharding == .standard ? 0 : 2)
+        let flags: Int = (expiry == nil ? 0 : 1) | (sharding == .standard ? 0 : 2) | (stream == nil ? 0 : 4)
         buffer.pack(id, name, key, indexes, flags)
         expiry?.encode(into: &buffer)
         if sharding != .standard { sharding.encode(into: &buffer) }
+        stream?.encode(into: &buffer)
     }
 }
 

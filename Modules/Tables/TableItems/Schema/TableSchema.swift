@@ -7,12 +7,16 @@ package struct TableSchema: Equatable, Sendable {
     package let key: KeySchema
     package var indexes: [IndexSchema]
     package var expiry: ExpirySchema?
+    package var stream: StreamSchema?
     /// The catalogue sets it, and it never changes.
     package var sharding: Sharding = .standard
 
     package init(name: String, key: KeySchema, indexes: [IndexSchema] = []) {
         (self.name, self.key, self.indexes) = (name, key, indexes)
     }
+
+    /// The stream for which writes leave notes.
+    package var enabledStream: StreamSchema? { stream?.isEnabled == true ? stream : nil }
 }
 
 package struct IndexSchema: Equatable, Sendable {
