@@ -7,6 +7,7 @@ enum DraftCalls {
     static let readers: [String: DynamoCall.Reader] = [
         "DescribeTableSource": findSource, "BeginTableDraft": begin, "LoadTableDraft": load,
         "InstallTableDraft": install, "DiscardTableDraft": discard, "RecoverTables": RecoveryCall.read,
+        "ListCheckpoints": CheckpointCalls.list, "SwapCheckpoint": CheckpointCalls.swap,
     ]
 
     private static func findSource(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {

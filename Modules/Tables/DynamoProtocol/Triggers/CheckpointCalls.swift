@@ -1,0 +1,36 @@
+import JSONText
+import StateMachines
+import TableEngine
+import TableItems
+
+/// The operations with which triggers keep their positions. DynamoDB does not have them.
+enum CheckpointCalls {
+    static func list(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
+        try translate(.listCheckpoints(table: given.tableName()), given)
+    }
+
+    /// Stores `New` if the checkpoint is `Old`. Either is left out for none. The reply has what is stored afterwards.
+    static func swap(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
+        func value(_ name: String) throws(TableError) -> ByteBuffer? {
+            (try given[name]?.text(1...StreamCheckpoint.byteLimit)).map { ByteBuffer(string: $0) }
+        }
+        let name: String = try given.required("Name").resourceName()
+        return try translate(
+            .swapCheckpoint(table: given.tableName(), name: name, old: value("Old"), new: value("New")), given)
+    }
+
+    private static func translate(_ request: StreamRequest, _ given: Parameters) throws(TableError) -> Translation {
+        let access: DynamoCall.Access = DynamoCall.Access(table: try given.tableName(), reads: true)
+        return Translation(accesses: [access], request: .stream(request)) { answer, json in
+            switch answer {
+            case .stream(.checkpoint(let value)): json.write("Value", value.map { String(buffer: $0) })
+            case .stream(.checkpoints(let all)):
+                json.objects("Checkpoints", all) { json, checkpoint in
+                    json.write("Name", checkpoint.name)
+                    json.write("Value", String(buffer: checkpoint.value))
+                }
+            default: throw Translation.mismatch
+            }
+        }
+    }
+}
