@@ -22,6 +22,13 @@ package struct DataUsage: Hashable, Sendable, Codable {
     package var bytes: Int?
     /// The number of shards of a table, once it is measured.
     package var shards: Int?
+    /// The sums over the streams of a table, including disabled ones. Absent if it has none, or if they are not known.
+    package var streamRecords: Int?
+    package var streamBytes: Int?
+    /// The changes that the shards keep until their stream has them, and for some seconds more.
+    package var outboxBytes: Int?
+    /// Present if only the streams of a table are left.
+    package var deleted: Bool?
 
     package init(_ kind: Kind, name: String) {
         self.kind = kind
@@ -47,7 +54,7 @@ package struct DataUsage: Hashable, Sendable, Codable {
         }
     }
 
-    private var rank: (Double, Int) { (requestsPerSecond, bytes ?? 0) }
+    private var rank: (Double, Int) { (requestsPerSecond, (bytes ?? 0) &+ (streamBytes ?? 0) &+ (outboxBytes ?? 0)) }
 
     private mutating func add(_ other: DataUsage) {
         func sum(_ first: Double, _ second: Double) -> Double { ((first + second) * 10).rounded() / 10 }
@@ -58,5 +65,9 @@ package struct DataUsage: Hashable, Sendable, Codable {
         items = items ?? other.items
         bytes = bytes ?? other.bytes
         shards = shards ?? other.shards
+        streamRecords = streamRecords ?? other.streamRecords
+        streamBytes = streamBytes ?? other.streamBytes
+        outboxBytes = outboxBytes ?? other.outboxBytes
+        deleted = deleted ?? other.deleted
     }
 }
