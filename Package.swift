@@ -202,8 +202,8 @@ let package = Package(
         tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems"]),
         module(
             "DynamoProtocol", in: "Tables",
-            ["StateMachines", "Hashing", "JSONText", "RowGroups", "TableItems", "TableEngine"]),
-        tests("DynamoProtocol", ["StateMachines", "RowGroups", "TableItems", "TableEngine"]),
+            ["StateMachines", "Hashing", "JSONText", "Ring", "RowGroups", "TableItems", "TableEngine"]),
+        tests("DynamoProtocol", ["StateMachines", "Ring", "RowGroups", "TableItems", "TableEngine"]),
         module(
             "NodeCore", in: "Node",
             [

@@ -17,7 +17,7 @@ import Testing
             [
                 "UseLatestRestorableTime:true,RestoreDateTime:1": "either", "UseLatestRestorableTime:false": "either",
                 "SourceTableArn:'arn:aws:dynamodb:r:0:table/other'": "either",
-                "SSESpecificationOverride:{Enabled:true}": "KMS",
+                "SSESpecificationOverride:{Enabled:true}": "--disks-are-encrypted",
             ], after: "SourceTableName:'books',TargetTableName:'copy',")
     }
 

@@ -63,6 +63,7 @@ import Testing
                 redis-atomic-time-limit: "1m"
                 invocation-ids: trust
                 table-shards: 64
+                disks-are-encrypted: "false"
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores
@@ -135,6 +136,7 @@ import Testing
                 redis-atomic-time-limit: "9s"
                 invocation-ids: ignore
                 table-shards: 4
+                disks-are-encrypted: "true"
                 allow-origin:
                   - "https://a.example"
                 allow-host:

@@ -125,6 +125,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("redis-atomic-time-limit", "9s", "2m") { $0.server.atomicTimeLimit == .seconds(9) },
         Sample("invocation-ids", "ignore", "trust") { $0.invocationIDs == .ignore },
         Sample("table-shards", "4", "256") { $0.server.tableShardCount == 4 },
+        Sample("disks-are-encrypted", "true", "false") { $0.server.disksAreEncrypted },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

@@ -154,6 +154,9 @@ let goldenHelp = """
                               (default: trust)
       --table-shards <number> The number of shards that all tables share. The first table fixes it.
                               (default: 64)
+      --disks-are-encrypted <true|false>
+                              Declares that you have encrypted the data's disk, so that tables may ask
+                              for encryption. (default: false)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

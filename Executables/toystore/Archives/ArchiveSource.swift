@@ -2,6 +2,7 @@ import AccessControl
 import Backup
 import Causality
 import ClusterArchive
+import DynamoProtocol
 import GroupSnapshots
 import RedisCommands
 import ReplicaHandoff
@@ -110,6 +111,7 @@ final class ArchiveSource: RestoreSource {
         let keepsExpiry = found.keepsExpiry && name == nil
         let dropped: String? = keepsExpiry ? nil : try items.part.table().schema.expiry?.attribute
         let table = try items.part.table(named: name, keepsExpiry: keepsExpiry)
+        if table.asksForEncryption { console.remark(onEncryptionOf: table.schema.name, through: links) }
         return try await ArchivedTableRestore(table, from: items, source: file.id, through: links) {
             self.point.timeToLiveOff[table.schema.name] = dropped
         }

@@ -80,6 +80,9 @@ final class BackupSource: RestoreSource {
         let table = try RemoteTable(name ?? file.table, through: links)
         let current = try await table.definition()
         let chunks = ChunkReader(of: file, in: backup.directory)
+        if (try? ChunkReader(of: file, in: backup.directory).definition())?.encryption != nil {
+            console.remark(onEncryptionOf: table.name, through: links)
+        }
         let wasRestored = restoredInPlace.contains(file.table)
         if Capabilities.tableDrafts.refusal(by: links.cluster.membership.records) == nil {
             return TableRestore(

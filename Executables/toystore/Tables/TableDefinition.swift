@@ -29,7 +29,16 @@ struct TableDefinition: Sendable {
         return ["ENABLED", "ENABLING"].contains(expiry?["TimeToLiveStatus"]?.string) ? expiry?["AttributeName"] : nil
     }
 
-    /// The parameters of `CreateTable`, without the name and the tags.
+    /// The `SSESpecification` that the table was given, whether or not its disks were encrypted.
+    var encryption: JSONSlice? {
+        table["SSEDescription"].map {
+            JSONSlice(members: [
+                ("Enabled", JSONSlice("true")), ("SSEType", $0["SSEType"]), ("KMSMasterKeyId", $0["KMSMasterKeyArn"]),
+            ])
+        }
+    }
+
+    /// The parameters of `CreateTable`, without the name, the tags and the encryption.
     var creation: [(String, JSONSlice?)] {
         let mode: JSONSlice? = table["BillingModeSummary"]?["BillingMode"]
         func shape(of part: JSONSlice) -> [(String, JSONSlice?)] {

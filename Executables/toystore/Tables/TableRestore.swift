@@ -1,4 +1,6 @@
 import Backup
+import DynamoProtocol
+import Ring
 
 /// Restores a table through a draft, so that the table with its name stays as it is until the new one is whole.
 struct TableRestore: RestoreTarget {
@@ -32,7 +34,7 @@ struct TableRestore: RestoreTarget {
         try await Self.checkProtection(of: table, current)
         let definition: TableDefinition = try chunks.definition()
         let more: [(String, JSONSlice?)] = [
-            ("Tags", JSONSlice(elements: definition.tags)),
+            ("Tags", JSONSlice(elements: definition.tags)), ("SSESpecification", definition.encryption),
             ("TimeToLiveAttribute", keepsExpiry ? definition.expiryAttribute : nil),
         ]
         let draft: JSONSlice? = try await table.call("BeginTableDraft", definition.creation + more)["Draft"]
@@ -70,6 +72,14 @@ struct TableRestore: RestoreTarget {
             throw CommandFailure(.usage, "table \(table.name) has deletion protection. \(advice)")
         }
         try await table.call("UpdateTable", [("DeletionProtectionEnabled", JSONSlice("false"))])
+    }
+}
+
+extension Console {
+    /// Warns if a table with an `SSESpecification` is about to reach disks that are not declared encrypted.
+    func remark(onEncryptionOf table: String, through links: MemberLinks) {
+        guard let objection = ClusterDisks(of: links.cluster.membership.records).objection else { return }
+        remark("table \(table) asks for encryption, but \(objection)\n")
     }
 }
 

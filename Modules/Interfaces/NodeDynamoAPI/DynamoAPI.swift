@@ -18,6 +18,8 @@ package struct DynamoAPI: Sendable {
         on eventLoop: any EventLoop, completion: @escaping @Sendable (DynamoReply) -> Void
     ) {
         let began = NIODeadline.now()
+        var origin = origin
+        origin.disks = gate.disks
         let call: DynamoCall
         do { call = try DynamoCall(operation: operation, body: body, from: origin) } catch {
             count(error, to: operation, after: NIODeadline.now() - began)

@@ -23,6 +23,7 @@ extension Gate {
         let operation = ClientOperation(accessing: accesses)
         try admit(operation, in: context)
         guard let service = tableBackups else {
+            if case .listBackups = request.work { return completion(.served(.success(.backups([])), nil)) }
             throw .unsupported("The operation needs an archive: start all nodes with --archive, or use toystore backup")
         }
         if let reason = service.refusal { throw .unsupported(reason) }

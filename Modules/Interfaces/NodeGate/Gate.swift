@@ -1,5 +1,6 @@
 import AsyncNodeService
 import Coordinator
+import DynamoProtocol
 import NIOCore
 import NodeCore
 import NodeMetrics
@@ -35,6 +36,8 @@ package final class Gate: Sendable {
     package let traffic: Traffic?
     /// Returns whether the cluster is a standby. It is called like a ``Policy``.
     package let isStandby: @Sendable () -> Bool
+    /// Returns what the members declare about their disks. It is called like a ``Policy``.
+    package let disks: @Sendable () -> ClusterDisks
     /// The line of all requests without a connection.
     private let ownLine: WaitingLine?
     private let policy: Policy?
@@ -46,8 +49,10 @@ package final class Gate: Sendable {
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
         groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil,
-        tableBackups: (any TableBackupService)? = nil, isStandby: @escaping @Sendable () -> Bool = { false }
+        tableBackups: (any TableBackupService)? = nil, isStandby: @escaping @Sendable () -> Bool = { false },
+        disks: @escaping @Sendable () -> ClusterDisks = { .undeclared }
     ) {
+        self.disks = disks
         self.isStandby = isStandby
         self.groups = groups
         self.tables = tables

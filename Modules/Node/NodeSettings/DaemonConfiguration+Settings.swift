@@ -216,6 +216,9 @@ extension DaemonConfiguration: Configurable {
                 "table-shards", \.server.tableShardCount, .powerOfTwo(in: ServerConfiguration.tableShardCounts),
                 "The number of shards that all tables share. The first table fixes it."),
             Setting(
+                "disks-are-encrypted", \.server.disksAreEncrypted, .trueOrFalse,
+                "Declares that you have encrypted the data's disk, so that tables may ask for encryption."),
+            Setting(
                 "allow-origin", each: \.allowedOrigins, .origin, plural: "origins",
                 "An origin whose web pages may use the node, such as https://example.org; may be repeated."),
             Setting(

@@ -102,6 +102,11 @@ extension SettingFormat<Bool> {
     public static let onOrOff = SettingFormat(
         valueName: "on|off", allowed: "on, off", completion: .words(["on", "off"]),
         parse: { $0 == "on" ? true : $0 == "off" ? false : nil }, print: { $0 ? "on" : "off" })
+
+    /// `true` or `false`, for a setting whose name is a statement.
+    static let trueOrFalse: SettingFormat = SettingFormat(
+        valueName: "true|false", allowed: "true, false", completion: .words(["true", "false"]),
+        parse: { Bool($0) }, print: { String($0) })
 }
 
 extension SettingFormat where Value: CaseIterable & RawRepresentable<String> & SendableMetatype {

@@ -18,6 +18,8 @@ package struct DynamoCall: Sendable {
         package var host: String
         /// Whether the port also has Toystore's own operations for restores.
         package var offersDrafts: Bool = false
+        /// Returns what the members declare now. It is only asked about a table with encryption.
+        package var disks: @Sendable () -> ClusterDisks = { .undeclared }
 
         package init(
             caller: String, invocation: String? = nil, isRetry: Bool,
@@ -47,6 +49,15 @@ package struct DynamoCall: Sendable {
         "TagResource": TagCalls.tag, "UntagResource": TagCalls.untag, "ListTagsOfResource": TagCalls.list,
         "UpdateTimeToLive": ExpiryCalls.update, "DescribeTimeToLive": ExpiryCalls.describe,
         "DescribeLimits": ServiceCalls.limits, "DescribeEndpoints": ServiceCalls.endpoints,
+        "ListExports": AbsentFeatureCalls.listExports, "DescribeExport": AbsentFeatureCalls.describeExport,
+        "ListImports": AbsentFeatureCalls.listImports, "DescribeImport": AbsentFeatureCalls.describeImport,
+        "ListGlobalTables": AbsentFeatureCalls.listGlobalTables, "GetResourcePolicy": AbsentFeatureCalls.getPolicy,
+        "DescribeGlobalTable": AbsentFeatureCalls.describeGlobalTable,
+        "DescribeGlobalTableSettings": AbsentFeatureCalls.describeGlobalTable,
+        "DescribeTableReplicaAutoScaling": AbsentFeatureCalls.describeReplicas,
+        "DescribeKinesisStreamingDestination": AbsentFeatureCalls.describeKinesis,
+        "ListContributorInsights": AbsentFeatureCalls.listInsights,
+        "DescribeContributorInsights": AbsentFeatureCalls.describeInsights,
         "DescribeContinuousBackups": ContinuousBackupCalls.describe,
         "UpdateContinuousBackups": ContinuousBackupCalls.update,
         "CreateBackup": BackupCalls.create, "DescribeBackup": BackupCalls.describe, "ListBackups": BackupCalls.list,

@@ -11,7 +11,7 @@ enum Refusals {
     private static let operations: KeyValuePairs<String, String> = [
         "Execute": "use the operations for items in place of PartiQL", "Stream": streams, "GetRecords": streams,
         "GetShardIterator": streams,
-        "Export": "it needs Amazon S3", "Import": "it needs Amazon S3", "Bulk": "use BatchWriteItem",
+        "Export": "use toystore export", "Import": "use toystore import", "Bulk": "use BatchWriteItem",
         "GlobalTable": regions, "Replica": regions, "ResourcePolicy": policies, "Vectors": vectors,
         "ContributorInsights": "it needs Amazon CloudWatch",
     ]
@@ -39,11 +39,6 @@ enum Refusals {
         for (name, reason) in parameters where given[name] != nil { throw refusal(name, reason) }
         if try given["StreamSpecification"]?.members().required("StreamEnabled").flag() == true {
             throw refusal("StreamSpecification", streams)
-        }
-        if let encryption = try given["SSESpecification"]?.members(),
-            try encryption["Enabled"]?.flag() ?? (encryption["KMSMasterKeyId"] != nil || encryption["SSEType"] != nil)
-        {
-            throw refusal("SSESpecification", "it needs AWS KMS; encrypt the disks of the nodes")
         }
     }
 }

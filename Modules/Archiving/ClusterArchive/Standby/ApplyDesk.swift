@@ -120,7 +120,7 @@ package struct ApplyDesk {
         case .listTables: perform(.standby(.list(point: point)), then: next)
         case .draft(let draft): serve(draft, at: point, then: next)
         case .changeTable(let table, let rows):
-            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
+            do { try check(table) } catch { return next(.refusal(error.message)) }
             let changes: [StandbyRequest.Change] = rows.map { (key: $0.key, value: $0.value) }
             perform(.standby(.change(table, changes, point: point)), then: next)
         case .removeTable(let name): perform(.standby(.remove(table: name, point: point)), then: next)
@@ -153,7 +153,7 @@ package struct ApplyDesk {
         case .lookUp(let table): return perform(.describe(table, withSizes: false), then: next)
         case .findSource(let table): request = .findSource(table: table)
         case .begin(let table):
-            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
+            do { try check(table) } catch { return next(.refusal(error.message)) }
             request = .begin(table.definition)
         case .load(let name, let items): request = .loadPacked(name, items)
         case .install(let name, let count, let source, _) where point != nil:
@@ -164,6 +164,11 @@ package struct ApplyDesk {
         }
         guard let point else { return perform(.draft(request), then: next) }
         perform(.standby(.draft(request, point: point)), then: next)
+    }
+
+    private func check(_ table: Table) throws(TableError) {
+        try DraftRules.check(table)
+        try DraftRules.checkFormat(of: table, on: ClusterDisks(of: port.ring.members))
     }
 
     private func perform(_ request: TableRequest, then next: @escaping Completion) {

@@ -24,10 +24,15 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
     public init?(from old: Member, in membership: Membership, configuration: RingConfiguration) {
         guard let new = membership[old.id] else { return nil }
         func quoted(_ text: String) -> String { "\"\(text)\"" }
-        let settings = [
+        // The software version also announces the disks, which a setting changes.
+        let isSameRelease =
+            old.release == new.release && old.capabilities.symmetricDifference(new.capabilities) == .encryptedDisks
+        let settings: [(String, String, String)] = [
             ("name", quoted(old.name), quoted(new.name)), ("zone", quoted(old.zone), quoted(new.zone)),
             ("weight", "\(old.weight)", "\(new.weight)"),
-            ("address", "\(old.endpoint)", "\(new.endpoint)"), ("release", old.softwareVersion, new.softwareVersion),
+            ("address", "\(old.endpoint)", "\(new.endpoint)"),
+            ("release", old.softwareVersion, isSameRelease ? old.softwareVersion : new.softwareVersion),
+            ("disks-are-encrypted", "\(old.supports(.encryptedDisks))", "\(new.supports(.encryptedDisks))"),
         ]
         changes = settings.filter { $0.1 != $0.2 }.map { Change(setting: $0.0, old: $0.1, new: $0.2) }
         guard !changes.isEmpty else { return nil }

@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import DynamoProtocol
 import NIOCore
 import NodeCore
 import NodeGate
@@ -16,6 +17,7 @@ final class TableDriver: @unchecked Sendable {
     /// Keeps the drivers of a node from repeating each other's lines in the log.
     struct Warnings {
         let collisions: LogThrottle = LogThrottle(interval: .seconds(600))
+        let disks: LogThrottle = LogThrottle(interval: .seconds(600))
         let shards: LogThrottle = LogThrottle(interval: .seconds(600))
     }
 
@@ -135,7 +137,15 @@ final class TableDriver: @unchecked Sendable {
             plane.receive(event, at: now, into: &effects)
         case .view(let view):
             adopt(view)
+            warnIfDisksDiffer(among: view.ring.members, at: now)
         }
+    }
+
+    private func warnIfDisksDiffer(among members: [Member], at now: Instant) {
+        guard members.contains(where: { $0.effectiveState.isInRing && $0.supports(.encryptedDisks) }),
+            let objection = ClusterDisks(of: members).objection, warnings.disks.admitLine(at: now)
+        else { return }
+        observers.log?.note(undeclaredDisks: objection)
     }
 
     private func carryOutEffects(through groups: GroupRouter, at now: Instant) {

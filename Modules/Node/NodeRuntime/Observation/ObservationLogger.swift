@@ -55,6 +55,10 @@ struct ObservationLogger: Sendable {
             metadata: ["table": "\(table)"])
     }
 
+    func note(undeclaredDisks objection: String) {
+        logger.warning("no table counts as encrypted, because \(objection)")
+    }
+
     func note(tableShards count: Int, setting: Int) {
         logger.warning(
             "--table-shards \(setting) has no effect, because the cluster's first table has fixed the number of shards at \(count). Start this node with --table-shards \(count), or restore a backup into a new cluster to change it"

@@ -148,6 +148,8 @@ public struct ServerConfiguration: Sendable {
     /// The number of shards of all tables, if this node creates the cluster's first one.
     package var tableShardCount: Int = TableLimits().shardCount
     package static let tableShardCounts: ClosedRange<Int> = TableLimits.shardCounts
+    /// Whether the operator has declared the disk of the data directory encrypted. The node cannot check it.
+    package var disksAreEncrypted: Bool = false
     package var archive: ArchiveConfiguration = ArchiveConfiguration()
     /// Which requests are traced, and with which tracer.
     public var tracing = TracingConfiguration()

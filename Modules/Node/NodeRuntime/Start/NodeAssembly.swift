@@ -1,6 +1,7 @@
 import Backup
 import ConnectionAdmission
 import Coordinator
+import DynamoProtocol
 import Gossip
 import LoadControl
 import NIOCore
@@ -153,7 +154,8 @@ struct NodeAssembly {
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
             metrics: environment.metrics, tableBackups: service.archive?.tableBackups,
-            isStandby: { control.isStandby.load(ordering: .relaxed) })
+            isStandby: { control.isStandby.load(ordering: .relaxed) },
+            disks: { ClusterDisks(of: control.publishedView.withLock { $0.ring.members }) })
     }
 
     private func openGossipPort(

@@ -201,7 +201,8 @@ struct NodeStartRunner {
         record.respPort = UInt16(clamping: configuration.respPort ?? 0)
         record.zone = configuration.zone
         record.weight = configuration.weight
-        record.softwareVersion = Member.ownSoftwareVersion
+        let capabilities: Capabilities = configuration.disksAreEncrypted ? [.own, .encryptedDisks] : .own
+        record.softwareVersion = capabilities.announcement(by: Release.version)
     }
 
     private func newRecord(_ state: MemberState, _ ring: RingConfiguration) throws(StartFailure) -> Member {

@@ -38,6 +38,7 @@ enum RestoreCalls {
         guard given.json.readableBytes <= 256 << 10 else { throw .validation("A restore can have at most 256 KB") }
         let changes = given.renamed(overrides)
         try Refusals.check(changes)
+        try TableEncryption.check(changes, from: origin)
         let target: TableBackupRequest.Target = { old throws(TableError) in
             try definition(of: name, like: old, with: changes)
         }
@@ -46,7 +47,7 @@ enum RestoreCalls {
             backupCall: TableBackupCall(describingTableOf: .restore(source, as: name, target), from: origin))
     }
 
-    /// Returns a table that inherits only the keys, the indexes, the billing and the class of another.
+    /// Returns a table that inherits only the keys, the indexes, the billing, the class and the encryption of another.
     private static func definition(of name: String, like source: Table, with given: Parameters) throws(TableError)
         -> Table
     {
@@ -55,6 +56,7 @@ enum RestoreCalls {
         settings.isOnDemand = old.isOnDemand
         settings.throughputs = old.throughputs
         settings.tableClass = old.tableClass
+        settings.encryption = old.encryption
         try settings.update(given)
         let reader = SchemaReader(of: source.schema)
         var schema = TableSchema(name: name, key: source.schema.key, indexes: source.schema.indexes)

@@ -16,7 +16,7 @@ package struct TableBackupCall: Sendable {
     init(describingTableOf work: TableBackupRequest.Work, from origin: DynamoCall.Origin) {
         self.init(work) { answer, json in
             guard case .table(let table, let sizes) = answer else { throw Translation.mismatch }
-            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: sizes, for: origin).write(as: "TableDescription", to: &json)
         }
     }
 

@@ -42,19 +42,20 @@ enum TableCalls {
 
     static func create(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         let table: Table = try definition(given)
+        try TableEncryption.check(given, from: origin)
         let name: String = table.schema.name
         let request: TableRequest = .edit(name) { old throws(TableError) in
             guard let old else { return table }
             throw TableError(.inUse, "Table \(old.occupation): \(name)")
         }
         return Translation(DynamoCall.Access(table: name, writes: true), request) { table, _, json in
-            try TableDescription(table, sizes: [], region: origin.region()).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: [], for: origin).write(as: "TableDescription", to: &json)
         }
     }
 
     static func describe(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         Translation(describing: try given.tableName(), withSizes: true) { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "Table", to: &json)
+            try TableDescription(table, sizes: sizes, for: origin).write(as: "Table", to: &json)
         }
     }
 
@@ -70,7 +71,7 @@ enum TableCalls {
         }
         let access = DynamoCall.Access(table: name, writes: true)
         var translation = Translation(access, .edit(name, edit)) { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: sizes, for: origin).write(as: "TableDescription", to: &json)
         }
         translation.backupCall = TableBackupCall(describingTableOf: .deleteTable(name, edit), from: origin)
         return translation
@@ -90,6 +91,7 @@ enum TableCalls {
     static func update(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         let name: String = try given.tableName()
         try Refusals.check(given)
+        try TableEncryption.check(given, from: origin)
         // The edit reads the settings again, on the engine's thread.
         guard given.json.readableBytes <= 256 << 10 else { throw .validation("UpdateTable can have at most 256 KB") }
         let reader: SchemaReader = try SchemaReader(given["AttributeDefinitions"])
@@ -110,7 +112,7 @@ enum TableCalls {
                 "The provisioned throughput for the table will not change. The requested value equals the current value."
             )
         } reply: { table, sizes, json in
-            try TableDescription(table, sizes: sizes, region: origin.region()).write(as: "TableDescription", to: &json)
+            try TableDescription(table, sizes: sizes, for: origin).write(as: "TableDescription", to: &json)
         }
         translation.needsSizes = true
         return translation

@@ -8,11 +8,18 @@ struct TableDescription {
     private let settings: TableSettings
     private let sizes: [TableSize]?
     private let region: String
+    private var disks: ClusterDisks = .undeclared
 
     /// Creates a description. The sizes are `nil` if they are unknown, and empty for a new table.
     init(_ table: Table, sizes: [TableSize]?, region: String) throws(TableError) {
         (self.table, settings, self.sizes) = (table, try TableSettings(of: table), table.isDeleting ? [] : sizes)
         self.region = region
+    }
+
+    /// Creates the description of a table that is in the cluster now.
+    init(_ table: Table, sizes: [TableSize]?, for origin: DynamoCall.Origin) throws(TableError) {
+        try self.init(table, sizes: sizes, region: origin.region())
+        if settings.encryption != nil { disks = origin.disks() }
     }
 
     private var arn: String { Self.arn(of: table.schema.name, in: region) }
@@ -43,6 +50,7 @@ struct TableDescription {
             json.write("DeletionProtectionEnabled", literal: settings.isProtected)
             if let name = settings.tableClass { json.object("TableClassSummary") { $0.write("TableClass", name) } }
             guard !table.isDeleting else { return }
+            settings.encryption?.write(on: disks, to: &json)
             json.write("CreationDateTime", literal: created)
             json.objects("AttributeDefinitions", table.schema.keyAttributes) { json, attribute in
                 json.write("AttributeName", attribute.name)
@@ -54,7 +62,7 @@ struct TableDescription {
         }
     }
 
-    /// Writes the table as `DescribeBackup` gives it.
+    /// Writes the table as `DescribeBackup` gives it. It has no encryption, because the archive is on other disks.
     func writeAsSource(to json: inout JSONWriter) {
         json.object("SourceTableDetails") { json in
             json.write("TableName", table.schema.name)

@@ -7,6 +7,8 @@ struct TableSettings: Equatable, Sendable {
     private static let format: Int = 1
     /// Appends the period and the origin. It is only used if one is set, which needs the capability `snapshots`.
     private static let archiveFormat: Int = 2
+    /// Appends the encryption to that. It is only used if that is set, which needs the capability `streams`.
+    private static let encryptionFormat: Int = 3
 
     var isOnDemand: Bool = false
     var isProtected: Bool = false
@@ -18,6 +20,7 @@ struct TableSettings: Equatable, Sendable {
     /// The period that was asked for; `nil` while point-in-time recovery is off.
     var recoveryDays: Int?
     var origin: RestoreOrigin?
+    var encryption: TableEncryption?
 
     init() {}
 
@@ -45,6 +48,7 @@ struct TableSettings: Equatable, Sendable {
         isProtected = try given["DeletionProtectionEnabled"]?.flag() ?? isProtected
         tableClass =
             try given["TableClass"]?.choice(among: ["STANDARD", "STANDARD_INFREQUENT_ACCESS"]) { $0 } ?? tableClass
+        if let specification = given["SSESpecification"] { encryption = try TableEncryption(specification) }
         for place in throughputs.indices {
             if isOnDemand { throughputs[place].provisioned = nil } else { throughputs[place].maximum = nil }
         }
@@ -71,20 +75,25 @@ struct TableSettings: Equatable, Sendable {
 extension TableSettings: Packable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         let format: Int = try buffer.unpack()
-        guard format == Self.format || format == Self.archiveFormat else { throw .invalid("format") }
+        guard (Self.format...Self.encryptionFormat).contains(format) else { throw .invalid("format") }
         (isOnDemand, isProtected, tableClass) = try (buffer.unpack(), buffer.unpack(), buffer.unpack())
         (throughputs, tags) = try (buffer.unpack(), buffer.unpack())
-        guard format == Self.archiveFormat else { return }
+        guard format >= Self.archiveFormat else { return }
         recoveryDays = try buffer.unpack()
         origin = try buffer.unpack()
-        guard usesArchive else { throw .invalid("format") }
+        if format == Self.encryptionFormat { encryption = try TableEncryption(decoding: &buffer) }
+        guard format == neededFormat else { throw .invalid("format") }
     }
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(usesArchive ? Self.archiveFormat : Self.format)
+        buffer.pack(neededFormat)
         buffer.pack(isOnDemand, isProtected, tableClass, throughputs, tags)
-        if usesArchive { buffer.pack(recoveryDays, origin) }
+        if neededFormat >= Self.archiveFormat { buffer.pack(recoveryDays, origin) }
+        encryption?.encode(into: &buffer)
     }
 
-    private var usesArchive: Bool { recoveryDays != nil || origin != nil }
+    private var neededFormat: Int {
+        if encryption != nil { return Self.encryptionFormat }
+        return recoveryDays != nil || origin != nil ? Self.archiveFormat : Self.format
+    }
 }
