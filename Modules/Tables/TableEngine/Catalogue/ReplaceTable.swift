@@ -43,6 +43,10 @@ struct ReplaceTable: Step {
             try FindSharding.settle(for: &table, in: context)
             (table.creationTime, context.addsData) = (context.time.wall, true)
         }
+        if table.openStream != nil, table.openStream != old?.openStream {
+            try context.streams.checkRoom()
+            context.addsData = true
+        }
         try context.streams.follow(old, to: &table)
         try context.rows.set(key, to: table.packed)
         try context.receipts.add([.done(report: table.packed)], of: request)
@@ -56,7 +60,6 @@ struct ReplaceTable: Step {
             version: context.state.version, dropped: (old.fence?.dropped ?? []) + before.filter { !after.contains($0) })
         table.building = after.filter { old.building.contains($0) || !before.contains($0) }
         if !after.allSatisfy(before.contains) { (table.builtRow, context.addsData) = (nil, true) }
-        if table.openStream != nil, table.openStream != old.openStream { context.addsData = true }
     }
 }
 

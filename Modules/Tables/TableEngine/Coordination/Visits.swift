@@ -1,4 +1,3 @@
-import PlantedBugs
 import RowGroups
 import StateMachines
 import TableItems
@@ -11,6 +10,7 @@ struct Visits {
     private static let batchLimit: Int = 64
 
     let catalogue: Catalogue
+    private let outboxes: OutboxUpkeep = OutboxUpkeep()
 
     private var calls: Calls { catalogue.calls }
 
@@ -35,6 +35,7 @@ struct Visits {
     private func tidy(_ shard: Int, ifBehind: @escaping () -> Void, then next: @escaping Ending) {
         calls.send(Tidy(finished: calls.takeFinished(in: shard)), to: .shard(shard)) { result in
             guard case .success(let found) = result else { return next(result.setback) }
+            var stall = outboxes.empty(found.outboxes, in: shard, through: calls)
             // Intents and records name their shards, so any sharding will do.
             let errand: Errand = Errand(calls, version: calls.latestVersion, sharding: .standard)
             // Each attempt by itself, so that one with a shard that is down does not hold up the others.
@@ -47,11 +48,12 @@ struct Visits {
                     if setback == nil, found.committed.count == Tidy.attemptLimit {
                         return tidy(shard, ifBehind: ifBehind, then: next)
                     }
-                    gatherEndings(PlantedBug.upkeepLeavesNotes.isPlanted ? [] : found.outboxes) {
-                        Drain(stream: $0.stream, shard: shard, calls: calls).empty(before: $0.end, then: $1)
-                    } then: { moving in
-                        let first = settled.setback ?? setback ?? moving
-                        expire(found.expiring, in: shard, ifBehind: ifBehind) { next(first ?? $0) }
+                    expire(found.expiring, in: shard) {
+                        // A failure would delay the next visit.
+                        stall = nil
+                        ifBehind()
+                    } then: { expiry in
+                        next(settled.setback ?? setback ?? expiry ?? stall.map { .failed(.notApplied($0)) })
                     }
                 }
             }

@@ -27,7 +27,8 @@ struct AdmitLoss: Step {
             if affects(table) { tables.append(table) }
             return true
         }
-        let names = tables.map(\.schema.name)
+        let streams = try context.rows.skippingLoss { () throws(GroupFailure) in try context.streams.all() }.value
+        let names = (tables.map(\.schema.name) + streams.filter(losesLastNotes).map(\.name.table)).distinct
         guard consent.covers(names) else { return Answer(tables: names, version: nil) }
         try context.raiseVersion(to: leastVersion)
         try context.scan(RowKeys.all(.draft)) { key, value throws(GroupFailure) in
@@ -40,7 +41,7 @@ struct AdmitLoss: Step {
         var generator = SeededGenerator(seed: context.rows.seed)
         if ranges.contains(.all), !PlantedBug.lossKeepsStream.isPlanted {
             // The catalogue may have lost the tables of some.
-            for stream in try context.streams.all() { try context.streams.disable(stream) }
+            for stream in streams { try context.streams.disable(stream) }
         }
         for table in tables {
             var next = table
@@ -61,8 +62,18 @@ struct AdmitLoss: Step {
         if let stream = table.openStream { rows += Outbox.rows(of: stream.id) }
         let intents: [KeyRange] = rows.map { Intents.keys(on: $0) }
         let needed: [KeyRange] = rows + intents + [RowKeys.all(.record), RowKeys.all(.receipt)]
-        return !table.isDeleting && needed.contains { own in ranges.contains { $0.overlap(with: own) != nil } }
+        return !table.isDeleting && ranges.overlap(needed)
     }
+
+    /// Readers still wait for the notes of a stream that is disabling, even if its table is gone.
+    private func losesLastNotes(_ stream: TableStream) -> Bool {
+        guard stream.phase == .disabling else { return false }
+        return ranges.overlap(Outbox.rows(of: stream.id) + [Intents.keys(on: RowKeys.all(.note, in: stream.id))])
+    }
+}
+
+extension [KeyRange] {
+    func overlap(_ others: [KeyRange]) -> Bool { contains { own in others.contains { $0.overlap(with: own) != nil } } }
 }
 
 extension Table {

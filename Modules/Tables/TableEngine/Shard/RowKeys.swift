@@ -23,6 +23,7 @@ enum RowKeys {
         case checkpoint = 14
         case log = 15
         case logged = 16
+        case dating = 17
     }
 
     static let hashes: Range<Int> = 0..<1 << 32

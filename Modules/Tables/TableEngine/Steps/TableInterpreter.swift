@@ -66,6 +66,7 @@ enum StepKind: Int {
     case tidyStreams = 46
     case breakStream = 47
     case mendLogs = 48
+    case dropStrayRecords = 49
 
     /// Whether the step runs even if the group's state is lost.
     var expectsLoss: Bool { self == .findGaps || self == .mend || self == .mendLogs || self == .readRest }
@@ -164,6 +165,7 @@ package enum TableInterpreter {
         case .tidyStreams: try run(TidyStreams.self)
         case .breakStream: try run(BreakStream.self)
         case .mendLogs: try run(MendLogs.self)
+        case .dropStrayRecords: try run(DropStrayRecords.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")

@@ -1,3 +1,4 @@
+import RowGroups
 import StateMachines
 import TableItems
 
@@ -5,9 +6,12 @@ import TableItems
 final class StreamDesk {
     private typealias Reply = Completion<StreamAnswer>
 
+    /// The time after which a reader learns that the catalogue has forgotten or lost its stream.
+    private static let cacheAge: Duration = .seconds(60)
+
     private let calls: Calls
     /// The streams that were found. Only a read uses it, which needs nothing that can change. Never iterated.
-    private var known: [StreamName: TableStream] = [:]
+    private var known: [StreamName: (stream: TableStream, expiry: Instant)] = [:]
 
     init(_ calls: Calls) {
         self.calls = calls
@@ -24,7 +28,9 @@ final class StreamDesk {
         case .seek(let name, let start):
             find(name, else: reply) { self.seek(start, in: $0, then: reply) }
         case .read(let name, let iterator, let limit):
-            if let stream = known[name] { return read(stream, at: iterator, limit: limit, then: reply) }
+            if let (stream, expiry) = known[name], calls.now < expiry {
+                return read(stream, at: iterator, limit: limit, then: reply)
+            }
             find(name, else: reply) { self.read($0, at: iterator, limit: limit, then: reply) }
         case .measure(let table):
             list(table, else: reply) { self.measure($0, then: reply) }
@@ -32,7 +38,7 @@ final class StreamDesk {
             list(table, else: reply) { self.purge($0, then: reply) }
         case .listCheckpoints(let table):
             calls.send(ListCheckpoints(table: table), to: StreamCheckpoint.group(of: table)) {
-                reply($0.map(StreamAnswer.checkpoints))
+                reply(self.emptyIfUnsupported($0).map(StreamAnswer.checkpoints))
             }
         case .swapCheckpoint(let table, let name, let old, let new):
             if let refusal = calls.capabilities.streamRefusal {
@@ -44,7 +50,14 @@ final class StreamDesk {
     }
 
     private func list(_ table: String?, else reply: @escaping Reply, then next: @escaping ([TableStream]) -> Void) {
-        calls.send(FindStreams(keys: StreamName.keys(of: table)), to: .catalogue) { $0.value(else: reply).map(next) }
+        calls.send(FindStreams(keys: StreamName.keys(of: table)), to: .catalogue) {
+            self.emptyIfUnsupported($0).value(else: reply).map(next)
+        }
+    }
+
+    /// Takes the refusal of a runner of release 0.5 for an empty list, because its cluster cannot have streams yet.
+    private func emptyIfUnsupported<Value>(_ result: Result<[Value], Setback>) -> Result<[Value], Setback> {
+        calls.capabilities.streamRefusal != nil && result.setback?.cause.kind == .invalid ? .success([]) : result
     }
 
     /// Asks the catalogue itself, because consumers give a stream up for good if it is not found.
@@ -52,7 +65,7 @@ final class StreamDesk {
         calls.send(FindStreams(keys: KeyRange(prefix: name.key)), to: .catalogue) { [self] result in
             guard let found = result.value(else: reply) else { return }
             if known.count >= Table.countLimit { known = [:] }
-            known[name] = found.first
+            known[name] = found.first.map { ($0, calls.now.advanced(by: Self.cacheAge)) }
             if let stream = found.first { return next(stream) }
             reply(.failure(.failed(.refused(TableError(.notFound, "Requested resource not found: Stream not found")))))
         }
@@ -77,6 +90,8 @@ final class StreamDesk {
             }
         case .time(let time):
             inspect(stream, at: time, else: reply) { .iterator($0.iterator) }
+        case .latest where stream.phase == .disabled:
+            inspect(stream, else: reply) { .iterator($0.iterator) }
         case .latest:
             StreamBarrier(stream: stream.id, sharding: stream.sharding, calls: calls).flush { result in
                 guard result.mapError(\.withoutEffect).value(else: reply) != nil else { return }

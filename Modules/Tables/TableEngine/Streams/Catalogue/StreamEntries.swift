@@ -29,7 +29,6 @@ struct StreamEntries {
         guard let stream = new.openStream, stream.id != old?.openStream?.id else { return }
         let name = try nextName(for: new.schema.name, after: old?.schema.stream?.label ?? 0)
         new.schema.stream?.label = name.label
-        try makeRoom()
         try store(
             TableStream(
                 name: name, id: stream.id, view: stream.view, key: new.schema.key, sharding: new.schema.sharding,
@@ -46,6 +45,13 @@ struct StreamEntries {
         return table
     }
 
+    /// Throws if a client may not begin a further stream, because the upkeep cannot close and forget the others.
+    func checkRoom() throws(GroupFailure) {
+        let limit = context.limits.streamCount + Table.countLimit
+        guard try context.rows.count(in: RowKeys.all(.stream)) >= limit else { return }
+        throw GroupFailure(.busy, "too many streams are still being disabled: try again later")
+    }
+
     func disable(_ stream: TableStream) throws(GroupFailure) {
         guard stream.isOpen else { return }
         var entry = stream
@@ -60,13 +66,5 @@ struct StreamEntries {
             last = max(last, try TableStream(stored: row.value).name.label)
         }
         return StreamName(table: table, label: max(last &+ 1, context.time.wall))
-    }
-
-    /// Forgets the stream that was disabled first, if there are too many. Its log expires by itself.
-    private func makeRoom() throws(GroupFailure) {
-        guard try context.rows.count(in: RowKeys.all(.stream)) >= context.limits.streamCount,
-            let oldest = try all().filter({ $0.phase == .disabled }).min(by: { $0.endTime < $1.endTime })
-        else { return }
-        try context.rows.remove(oldest.name.key)
     }
 }

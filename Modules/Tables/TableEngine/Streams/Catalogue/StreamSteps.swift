@@ -24,23 +24,41 @@ struct TidyStreams: Step {
     let closed: [UInt64]
 
     func run(in context: StepContext) throws(GroupFailure) -> [TableStream] {
+        let age = context.limits.recordAge
         var closing: [TableStream] = []
+        var disabled: [TableStream] = []
         for var stream: TableStream in try context.values(in: StreamName.keys(of: table)) {
             switch stream.phase {
             case .disabling where closed.contains(stream.id):
                 stream.phase = .disabled
-                stream.endTime = context.time.wall
+                stream.endTime = context.time.latest ?? .max
                 try context.streams.store(stream)
             case .disabling:
                 closing.append(stream)
-            case .disabled where context.hasPassed(context.limits.recordAge, since: stream.endTime):
-                if context.rows.hasRoom { try context.rows.remove(stream.name.key) }
-            case .enabling, .enabled, .disabled: break
+            case .disabled:
+                // The clock was unchecked, or has gone back.
+                if let now = context.time.latest, stream.endTime > now + age {
+                    stream.endTime = now
+                    try context.streams.store(stream)
+                }
+                disabled.append(stream)
+            case .enabling, .enabled: break
             }
         }
+        if table == nil, !disabled.isEmpty { try forgetOldest(of: disabled, in: context) }
         // At random, so that streams which keep failing do not hold up the others.
         var generator = SeededGenerator(seed: context.rows.seed)
         return Array(closing.shuffled(using: &generator).prefix(Self.closingLimit))
+    }
+
+    /// Forgets the streams that have expired, and further ones if there are too many. Their logs expire by themselves.
+    private func forgetOldest(of disabled: [TableStream], in context: StepContext) throws(GroupFailure) {
+        let excess = try context.rows.count(in: RowKeys.all(.stream)) - context.limits.streamCount
+        for (place, stream) in disabled.sorted(by: { $0.endTime < $1.endTime }).enumerated() {
+            let hasExpired = context.hasPassed(context.limits.recordAge, since: stream.endTime)
+            guard place < excess || hasExpired, context.rows.hasRoom else { return }
+            try context.rows.remove(stream.name.key)
+        }
     }
 }
 

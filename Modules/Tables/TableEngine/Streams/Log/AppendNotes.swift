@@ -24,7 +24,7 @@ struct AppendNotes: Step {
         if log.extent != before {
             // Deletes would not free a full disk if their records took the place of their items.
             if context.rows.isStoreFull, !PlantedBug.recordsKeepDiskFull.isPlanted {
-                try log.trim(through: before.start &+ 2 &* (log.extent.end &- before.end), in: context)
+                try log.free(2 &* (log.extent.end &- before.end), in: context)
             }
             try log.store(in: context)
         }

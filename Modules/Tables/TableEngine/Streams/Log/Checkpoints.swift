@@ -16,6 +16,8 @@ package struct StreamCheckpoint: Equatable, Sendable {
         .home(ofStream: UInt64(RowKeys.hash(of: ByteBuffer(string: table))))
     }
 
+    static func keys(of table: String) -> KeyRange { KeyRange(prefix: key("", of: table)) }
+
     fileprivate static func key(_ name: String, of table: String) -> ByteBuffer {
         RowKeys.key(.checkpoint, rest: ByteBuffer(string: "\(table)\0\(name)"))
     }
@@ -28,7 +30,7 @@ struct ListCheckpoints: Step {
     let table: String
 
     func run(in context: StepContext) throws(GroupFailure) -> [StreamCheckpoint] {
-        try context.values(in: KeyRange(prefix: StreamCheckpoint.key("", of: table)))
+        try context.values(in: StreamCheckpoint.keys(of: table))
     }
 }
 

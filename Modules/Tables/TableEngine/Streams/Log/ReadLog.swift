@@ -1,3 +1,4 @@
+import Causality
 import PlantedBugs
 import RowGroups
 import StateMachines
@@ -19,7 +20,7 @@ struct InspectLog: Step {
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         let log = try StreamLog.of(stream, in: context)
         let position = if let time { try log.position(before: time, in: context) } else { log.extent.end }
-        return Answer(log: log, iterator: StreamIterator(position: position, time: context.certainTime))
+        return Answer(log: log, iterator: StreamIterator(position: position, time: context.time.latest ?? 0))
     }
 }
 
@@ -48,7 +49,7 @@ struct ReadLog: Step {
         let records = start == log.extent.end ? [] : try records(of: log, after: start, in: context)
         let position = records.last?.position ?? start
         let isAtEnd = position == log.extent.end
-        let next = StreamIterator(position: position, time: context.certainTime)
+        let next = StreamIterator(position: position, time: context.time.latest ?? 0)
         return .page(
             StreamPage(
                 records: records, next: isAtEnd && log.extent.isClosed ? nil : next,

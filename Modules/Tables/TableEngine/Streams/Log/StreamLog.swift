@@ -24,7 +24,7 @@ struct StreamLog {
     private(set) var extent: LogExtent = LogExtent()
     /// The time of the last record, or of the closing.
     private(set) var time: UInt64 = 0
-    /// The time of the first record that is left.
+    /// The time of the first record that is left. It is 0 after a loss, until the next trim.
     private(set) var oldestTime: UInt64 = 0
     /// For each shard, the offset of the next note.
     private(set) var marks: [UInt64] = []
@@ -59,7 +59,7 @@ struct StreamLog {
             if offset < marks[run.shard], !PlantedBug.appendIgnoresMark.isPlanted { continue }
             if offset > marks[run.shard], !PlantedBug.appendPassesGap.isPlanted { return }
             marks[run.shard] = max(marks[run.shard], next)
-            advanceTime(in: context)
+            try advanceTime(in: context)
             if extent.recordCount == 0 { oldestTime = time }
             extent.end &+= UInt64(note.readableBytes)
             extent.recordCount += 1
@@ -70,19 +70,24 @@ struct StreamLog {
         }
     }
 
-    mutating func close(in context: StepContext) {
-        if !exchange(&extent.isClosed, with: true) { advanceTime(in: context) }
+    mutating func close(in context: StepContext) throws(GroupFailure) {
+        if !exchange(&extent.isClosed, with: true) { try advanceTime(in: context) }
     }
 
     /// Removes the records up to a position.
     mutating func trim(through position: UInt64, in context: StepContext) throws(GroupFailure) {
         let rest = records(after: position)
         try context.rows.remove(records.before(rest.start))
-        extent.start = extent.end
+        let first = try firstRecord(after: position, in: context)
+        extent.start = first?.start ?? extent.end
         extent.recordCount = try context.rows.count(in: rest)
-        guard let first = try firstRecord(after: position, in: context) else { return }
-        extent.start = first.start
-        oldestTime = first.time
+        oldestTime = first?.time ?? time
+    }
+
+    /// Removes the oldest records, so that at least some bytes are freed if it has as many.
+    mutating func free(_ byteCount: UInt64, in context: StepContext) throws(GroupFailure) {
+        let last = try firstRecord(after: extent.start &+ byteCount &- 1, in: context)
+        try trim(through: last?.end ?? extent.end, in: context)
     }
 
     /// Returns the position after which all records have at least some time.
@@ -95,22 +100,26 @@ struct StreamLog {
         return low
     }
 
-    /// Removes the records before the last gap, so that no reader passes that unawares.
-    mutating func mend(after gaps: [KeyRange], in context: StepContext) throws(GroupFailure) {
-        guard !PlantedBug.lostRecordsAreSkipped.isPlanted else { return }
-        if gaps.contains(where: { $0.contains(key) }) {
-            extent.end = Self.lostEnd
-            close(in: context)
-            try context.rows.remove(records)
+    /// Gives up the records before the end of a gap, so that no reader passes that unawares. It touches no page,
+    /// because further ones may be lost. The next trim removes the rows, and counts the others.
+    mutating func begin(after gap: KeyRange) {
+        guard gap.overlap(with: records) != nil else { return }
+        var last = extent.end
+        if var bound = gap.end, records.contains(bound) {
+            // The bound of a page may be only the beginning of a key.
+            bound.writeInteger(UInt64(0))
+            last = min(last, max(RowKeys.number(1, in: bound), 1) - 1)
         }
-        for gap in gaps where gap.overlap(with: records) != nil {
-            try context.rows.remove(gap.end.map(records.before) ?? records)
-        }
-        // Another gap may follow, at which a count would fail. The early time makes the upkeep count later.
-        let first = try context.rows.skippingLoss { () throws(GroupFailure) in try firstRecord(after: 0, in: context) }
-        extent.start = first.value?.start ?? extent.end
-        if first.value == nil { extent.recordCount = 0 }
+        extent.start = max(extent.start, last)
+        if extent.start == extent.end { extent.recordCount = 0 }
         oldestTime = 0
+    }
+
+    /// Returns what takes the place of a log whose marks are lost. It tells each reader that records are gone.
+    static func lost(_ stream: UInt64, in context: StepContext) throws(GroupFailure) -> StreamLog {
+        var log = StreamLog(stream: stream, extent: LogExtent(start: lostEnd, end: lostEnd))
+        try log.close(in: context)
+        return log
     }
 
     private func firstRecord(after position: UInt64, in context: StepContext) throws(GroupFailure)
@@ -122,8 +131,11 @@ struct StreamLog {
         return (end &- UInt64(row.value.readableBytes), end, time)
     }
 
-    private mutating func advanceTime(in context: StepContext) {
-        let now = context.time.wall
+    /// An early time would make a record expire at once, and a late one would be that of all further records.
+    private mutating func advanceTime(in context: StepContext) throws(GroupFailure) {
+        guard let now = context.time.latest else {
+            throw GroupFailure(.busy, "the node that runs the stream has not checked its clock yet: try again later")
+        }
         time = PlantedBug.streamTimeGoesBack.isPlanted ? now : max(time, now)
     }
 }

@@ -24,6 +24,8 @@ final class Mover {
     /// The weight of the parcels that wait for one stream, and of all that wait or travel.
     private static let streamWeightLimit: Int = 512 << 10
     private static let weightLimit: Int = 4 << 20
+    /// What a stream may have waiting even if others, whose logs are out of reach, have taken all room.
+    private static let leastStreamWeight: Int = 2 << 10
 
     /// The streams that have a round or its pause in progress. Neither dictionary is iterated.
     private var waiting: [UInt64: (parcels: [Parcel], weight: Int)] = [:]
@@ -42,7 +44,8 @@ final class Mover {
 
     private func enqueue(_ parcel: Parcel) {
         let stream = parcel.run.stream
-        guard weight < Self.weightLimit, waiting[stream]?.weight ?? 0 < Self.streamWeightLimit else { return }
+        let limit = weight < Self.weightLimit ? Self.streamWeightLimit : Self.leastStreamWeight
+        guard waiting[stream]?.weight ?? 0 < limit else { return }
         weight += parcel.weight
         waiting[stream, default: ([], 0)].parcels.append(parcel)
         waiting[stream]?.weight += parcel.weight

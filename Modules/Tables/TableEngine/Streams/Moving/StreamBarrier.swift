@@ -25,23 +25,30 @@ struct StreamBarrier {
             moves: !PlantedBug.latestSkipsOutboxes.isPlanted, then: next)
     }
 
-    /// Shuts out the writers before a version, brings all notes into the log, and closes it.
-    func close(at version: Int, then next: @escaping Ending) {
+    /// Shuts out the writers before a version, brings all notes into the log, and closes it. Passes the shards
+    /// whose outboxes remain because of lost pages.
+    func close(at version: Int, then next: @escaping Completion<[Int]>) {
         let survey = SurveyOutbox(
             stream: stream, rows: notes, version: PlantedBug.closingSkipsFence.isPlanted ? 0 : version)
         flush(
             survey, holders: PlantedBug.closingSkipsIntents.isPlanted ? .none : .all,
             moves: !PlantedBug.closingSkipsOutboxes.isPlanted
         ) { result in
-            guard case .success(let ends) = result else { return next(result.setback) }
+            guard result.value(else: next) != nil else { return }
             calls.send(ChangeLog(stream: stream, change: .close), to: .home(ofStream: stream)) { result in
-                guard result.setback == nil else { return next(result.setback) }
-                gatherAll(ends.indices.filter { ends[$0] > 0 }) {
-                    calls.send(DropOutbox(stream: stream), to: .shard($0), then: $1)
-                } then: {
-                    next($0.setback)
-                }
+                if result.value(else: next) != nil { dropOutboxes(then: next) }
             }
+        }
+    }
+
+    /// Asks all shards, because notes can outlast the row of their outbox if that is lost.
+    private func dropOutboxes(then next: @escaping Completion<[Int]>) {
+        gatherAll(sharding.shards) { (shard, damaged: @escaping Completion<[Int]>) in
+            calls.send(DropOutbox(stream: stream), to: .shard(shard)) { result in
+                damaged(result.isLoss ? .success([shard]) : result.map { _ in [] })
+            }
+        } then: { (result: Result<[[Int]], Setback>) in
+            next(result.map { Array($0.joined()) })
         }
     }
 
@@ -50,7 +57,7 @@ struct StreamBarrier {
         case none, decided, all
     }
 
-    /// Passes the end of each outbox. That of a broken stream gives what it can.
+    /// Passes the end of each survey. The outbox of a broken stream gives what it can.
     private func flush(_ survey: SurveyOutbox, holders: Holders, moves: Bool, then next: @escaping Completion<[UInt64]>)
     {
         func flush(_ shard: Int, then next: @escaping Completion<UInt64>) {

@@ -46,7 +46,9 @@ struct Outbox {
     /// It reads the outboxes in any case, because a lost page has to fail a write now, and not its resolution.
     static func checkRoom(for changes: [RowChange], in context: StepContext) throws(GroupFailure) {
         for stream in changes.compactMap(\.stream).distinct {
-            let isFull = try of(stream, in: context).byteCount > context.limits.outboxBytes
+            let outbox = try of(stream, in: context)
+            _ = try context.rows.value(for: RowKeys.key(.note, stream, outbox.end))
+            let isFull = outbox.byteCount > context.limits.outboxBytes
             guard isFull, context.addsData, !PlantedBug.outboxHasNoBound.isPlanted else { continue }
             throw GroupFailure(.busy, "the table's stream is too far behind its writes: try again later")
         }

@@ -7,6 +7,7 @@ import TableItems
 struct SurveyOutbox: Step {
     struct Answer {
         let holders: [Attempt]
+        /// The end of the outbox, or 0 if that is empty.
         let end: UInt64
     }
 
@@ -20,9 +21,10 @@ struct SurveyOutbox: Step {
 
     func run(in context: StepContext) throws(GroupFailure) -> Answer {
         try context.raiseVersion(to: version)
+        let outbox = try Outbox.of(stream, in: context)
         return Answer(
             holders: try context.intents.all(on: rows).map(\.intent.attempt).distinct,
-            end: try Outbox.of(stream, in: context).end)
+            end: outbox.byteCount > 0 ? outbox.end : 0)
     }
 }
 
