@@ -1,54 +1,43 @@
 import StateMachines
 
-/// Puts the operators of a condition into postfix order (Dijkstra's shunting yard).
+/// Reads a condition in the syntax of expressions.
 private struct ConditionParser {
-    /// In the order of their precedence.
-    private enum Pending: Comparable {
-        case parenthesis, or, and, not
-    }
-
-    private var steps: [Condition.Step] = []
-    private var pending: [Pending] = []
+    private var yard: ShuntingYard = ShuntingYard()
 
     mutating func parse(_ reader: inout ExpressionReader) throws(TableError) -> Condition {
         while true {
             if reader.skip("(") {
-                pending.append(.parenthesis)
+                yard.pending.append(.parenthesis)
                 continue
             }
             if reader.skip("NOT") {
-                pending.append(.not)
+                yard.pending.append(.not)
             } else {
-                steps.append(.test(try comparison(&reader)))
+                yard.steps.append(.test(try comparison(&reader)))
                 try closeParentheses(&reader)
-                guard let joint: Pending = reader.skip("AND") ? .and : reader.skip("OR") ? .or : nil else { break }
-                flush(downTo: joint)
-                pending.append(joint)
+                guard let joint: ShuntingYard.Pending = reader.skip("AND") ? .and : reader.skip("OR") ? .or : nil else {
+                    break
+                }
+                yard.flush(downTo: joint)
+                yard.pending.append(joint)
             }
             try reader.countOperator()
         }
-        flush(downTo: .or)
-        guard pending.isEmpty else { throw reader.syntaxError }
-        return Condition(steps: steps)
-    }
-
-    private mutating func flush(downTo weakest: Pending) {
-        while let last = pending.last, last >= weakest {
-            steps.append(last == .not ? .not : last == .and ? .and : .or)
-            pending.removeLast()
-        }
+        yard.flush(downTo: .or)
+        guard yard.pending.isEmpty else { throw reader.syntaxError }
+        return Condition(steps: yard.steps)
     }
 
     private mutating func closeParentheses(_ reader: inout ExpressionReader) throws(TableError) {
         while reader.next == ")" {
-            flush(downTo: .or)
+            yard.flush(downTo: .or)
             try close(&reader)
         }
     }
 
     private mutating func close(_ reader: inout ExpressionReader) throws(TableError) {
-        guard pending.popLast() == .parenthesis, reader.skip(")") else { throw reader.syntaxError }
-        guard pending.last == .parenthesis, reader.next == ")" else { return }
+        guard yard.pending.popLast() == .parenthesis, reader.skip(")") else { throw reader.syntaxError }
+        guard yard.pending.last == .parenthesis, reader.next == ")" else { return }
         throw .validation("The expression has redundant parentheses;")
     }
 

@@ -3,7 +3,7 @@ import StateMachines
 /// Reads what all kinds of expression consist of: words, marks, paths and operands.
 struct ExpressionReader {
     private static let byteLimit: Int = 4096
-    private static let operatorLimit: Int = 300
+    static let operatorLimit: Int = 300
     private static let keywords: Set<String> = ["AND", "OR", "NOT", "BETWEEN", "IN", "SET", "ADD", "DELETE"]
 
     private let text: [UInt8]

@@ -2,7 +2,7 @@ import StateMachines
 
 /// The condition of a query: one partition key, and a range of its sort keys.
 package struct KeyCondition: Sendable {
-    private typealias Term = (attribute: ByteBuffer, test: Comparison.Operator, values: [Value])
+    typealias Term = (attribute: ByteBuffer, test: Comparison.Operator, values: [Value])
 
     private static let unsupported: TableError = .validation("Query key condition not supported")
     /// The operators that are allowed with the key on their right, and what they are with it on their left.
@@ -11,6 +11,10 @@ package struct KeyCondition: Sendable {
     ]
 
     private var terms: [Term] = []
+
+    init(terms: [Term]) {
+        self.terms = terms
+    }
 
     package init(_ condition: Condition) throws(TableError) {
         for step in condition.steps where step == .or || step == .not { throw Self.refusal(step == .or ? "OR" : "NOT") }
@@ -27,7 +31,7 @@ package struct KeyCondition: Sendable {
         .validation("Invalid operator used in KeyConditionExpression: \(name)")
     }
 
-    private static func term(_ comparison: Comparison) throws(TableError) -> Term {
+    static func term(_ comparison: Comparison) throws(TableError) -> Term {
         var (test, operands): (Comparison.Operator, [Operand]) = (comparison.test, comparison.operands)
         guard mirrored[test] != nil || test == .between || test == .beginsWith else { throw refusal(test.rawValue) }
         if operands[0].constant != nil, let other = mirrored[test] { (test, operands) = (other, operands.reversed()) }
@@ -46,7 +50,7 @@ package struct KeyCondition: Sendable {
     }
 
     /// Returns the keys that it selects in a table or an index.
-    package func keys(in schema: KeySchema) throws(TableError) -> (partition: ByteBuffer, sort: KeyRange) {
+    package func keys(in schema: KeySchema) throws(TableError) -> PartitionRange {
         var partition: ByteBuffer = ByteBuffer()
         for (place, attribute) in schema.partition.enumerated() {
             let term: Term = try term(for: attribute)
