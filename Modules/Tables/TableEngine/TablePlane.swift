@@ -76,6 +76,8 @@ package final class TablePlane: StateMachine {
         switch request {
         case .perform(let names, let plan):
             PlanRun(plan, on: names, in: catalogue, then: reply).run()
+        case .performOnExisting(let names, let plan):
+            PlanRun(plan, on: names, needsAll: false, in: catalogue, then: reply).run()
         case .measuring(let request):
             serve(request) { [catalogue] outcome in
                 guard case .success(.table(let table, _)) = outcome else { return reply(outcome) }

@@ -1,9 +1,14 @@
 import StateMachines
 import TableItems
 
-/// Fills a page from the shard of a partition key, or from those of a segment in their order.
+/// Fills a page from the ranges of some partition keys, or from the shards of a segment, in their order.
 final class PageRead {
-    /// The most shards that are read at once.
+    private struct Part: Equatable {
+        let shard: Int
+        var range: KeyRange
+    }
+
+    /// The most parts that are read at once.
     private static let widthLimit: Int = 16
 
     private let errand: Errand
@@ -11,8 +16,7 @@ final class PageRead {
     private let isReversed: Bool
     private let isScan: Bool
     private let fetched: TableSchema?
-    private var range: KeyRange
-    private var shards: Range<Int>
+    private var parts: ArraySlice<Part>
     private var room: Read.Limit
     private var items: [StoredItem] = []
     /// The shards in which it has met loss; `nil` if that is a failure.
@@ -28,34 +32,39 @@ final class PageRead {
         fetched = request.fetchesItems && index?.isGlobal == false ? schema : nil
         room = (itemCount: request.limit, byteCount: TableLimits.pageBytes)
         damagedShards = request.skipsLoss ? [] : nil
-        let lastHash: Int
+        func part(_ keys: PartitionRange) -> Part {
+            Part(
+                shard: schema.sharding.shard(ofHash: RowKeys.hash(of: keys.partition)),
+                range: RowKeys.rows(of: keys.partition, in: space, sortKeys: keys.sort))
+        }
+        let after = request.after.map { item, entry in
+            RowKeys.row(entry ?? item, in: space, of: entry == nil ? nil : item)
+        }
         switch request.extent {
         case .partition(let key, let sortKeys, let isReversed):
-            (range, self.isReversed) = (RowKeys.rows(of: key, in: space, sortKeys: sortKeys), isReversed)
-            (lastHash, isScan) = (RowKeys.hash(of: key), false)
+            (parts, self.isReversed, isScan) = ([part((key, sortKeys))][...], isReversed, false)
+        case .partitions(let ranges, let isReversed):
+            (parts, self.isReversed, isScan) = (ranges.map(part)[...], isReversed, false)
         case .segment(let number, let count):
-            lastHash = RowKeys.firstHash(ofPart: number + 1, among: count) - 1
-            range = RowKeys.rows(withHashes: RowKeys.firstHash(ofPart: number, among: count)..<lastHash + 1, in: space)
-            (isReversed, isScan) = (false, true)
+            let end = RowKeys.firstHash(ofPart: number + 1, among: count)
+            let range = RowKeys.rows(withHashes: RowKeys.firstHash(ofPart: number, among: count)..<end, in: space)
+            // At least one shard is asked, since only a shard can tell that the table is gone.
+            let last = schema.sharding.shard(ofHash: end - 1)
+            let first = min(schema.sharding.shard(ofRow: (after.map(range.from) ?? range).start), last)
+            (parts, isReversed, isScan) = ((first...last).map { Part(shard: $0, range: range) }[...], false, true)
         }
-        if let (item, entry) = request.after {
-            range = range.after(
-                RowKeys.row(entry ?? item, in: space, of: entry == nil ? nil : item), isReversed: isReversed)
-        }
-        // At least one shard is asked, since only a shard can tell that the table is gone.
-        let last: Int = schema.sharding.shard(ofHash: lastHash)
-        shards = min(schema.sharding.shard(ofRow: range.start), last)..<last + 1
+        if let after { advance(past: after) }
     }
 
     func run(width: Int = 1) {
-        let step: Read = .range(range, isReversed: isReversed, limit: room, itemsOf: fetched)
         var byteCount = 0
-        gather(Array(shards.prefix(width))) { (shard, next: @escaping Completion<Errand.Rows>) in
+        gather(Array(parts.prefix(width))) { (part, next: @escaping Completion<Errand.Rows>) in
             var errand = errand
             errand.width = width
-            // The further shards are read on a guess, which is given up once the page is likely to be full.
-            if shard != shards.first { errand.veto = { byteCount >= TableLimits.pageBytes ? .noRoom : nil } }
-            read(step, in: shard, for: errand) { result in
+            // The further parts are read on a guess, which is given up once the page is likely to be full.
+            if part != parts.first { errand.veto = { byteCount >= TableLimits.pageBytes ? .noRoom : nil } }
+            let step: Read = .range(part.range, isReversed: isReversed, limit: room, itemsOf: fetched)
+            read(step, in: part.shard, for: errand) { result in
                 for case let item? in (try? result.get().items) ?? [] { byteCount += item.byteCount }
                 next(result)
             }
@@ -74,18 +83,22 @@ final class PageRead {
                 if let last = rows.last {
                     // Intents have counted towards the limit. Backups rely on one read of a shard for each page.
                     if isScan, !items.isEmpty { return end(isCut: true) }
-                    range = range.after(last, isReversed: isReversed)
+                    advance(past: last)
                     return run()
                 }
-                shards = shards.dropFirst()
+                parts = parts.dropFirst()
             }
-            guard !shards.isEmpty else { return end(isCut: false) }
-            // As many shards as would fill the page if they are like the last ones.
+            guard !parts.isEmpty else { return end(isCut: false) }
+            // As many parts as would fill the page if they are like the last ones.
             let factor: Int = min(
                 room.itemCount / max(before.itemCount - room.itemCount, 1),
                 room.byteCount / max(before.byteCount - room.byteCount, 1))
             run(width: min(width * min(factor, 3) + 1, Self.widthLimit))
         }
+    }
+
+    private func advance(past row: ByteBuffer) {
+        parts[parts.startIndex].range = parts[parts.startIndex].range.after(row, isReversed: isReversed)
     }
 
     private func read(_ step: Read, in shard: Int, for errand: Errand, then next: @escaping Completion<Errand.Rows>) {

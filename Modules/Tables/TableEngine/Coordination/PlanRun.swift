@@ -5,6 +5,7 @@ import TableItems
 /// Performs the operations of a plan. Those that meet a later version of the catalogue are planned again.
 final class PlanRun {
     private let names: [String]
+    private let needsAll: Bool
     private let plan: TableRequest.Plan
     private let catalogue: Catalogue
     private let deadline: Instant
@@ -15,24 +16,28 @@ final class PlanRun {
     private var batch: OutputBudget.Account?
 
     init(
-        _ plan: @escaping TableRequest.Plan, on names: [String], in catalogue: Catalogue,
+        _ plan: @escaping TableRequest.Plan, on names: [String], needsAll: Bool = true, in catalogue: Catalogue,
         then next: @escaping (TableOutcome) -> Void
     ) {
         (self.plan, self.names, self.catalogue, completion) = (plan, names, catalogue, next)
+        self.needsAll = needsAll
         deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
     }
 
     func run() {
-        guard let excerpt = catalogue.cached(names), let operations = try? plan(excerpt.tables) else { return lookUp() }
+        guard let excerpt = catalogue.cached(names), let operations = try? plan(excerpt.tables),
+            !operations.contains(where: \.isRefusal)
+        else { return lookUp() }
         perform(operations, on: excerpt)
     }
 
     private func lookUp() {
         catalogue.open(names) { [self] result in
             do throws(TableFailure) {
-                let excerpt: Excerpt = try result.mapError(\.failure).get()
-                let present: [String] = excerpt.tables.filter(\.hasItems).map(\.schema.name)
-                if let name = names.first(where: { !present.contains($0) }) { throw .notFound(table: name) }
+                let found: Excerpt = try result.mapError(\.failure).get()
+                let excerpt = Excerpt(version: found.version, tables: found.tables.filter(\.hasItems))
+                let present: [String] = excerpt.tables.map(\.schema.name)
+                if needsAll, let name = names.first(where: { !present.contains($0) }) { throw .notFound(table: name) }
                 do throws(TableError) { perform(try plan(excerpt.tables), on: excerpt) } catch { throw .refused(error) }
             } catch {
                 end(otherwise: error)
@@ -50,7 +55,7 @@ final class PlanRun {
         let outputs = catalogue.calls.outputs
         let limits = catalogue.calls.limits
         var open: [Int] = results.indices.filter { results[$0] == nil }
-        if batch == nil, operations.count > 1, case .get = operations[0] {
+        if batch == nil, operations.count > 1, operations.contains(where: \.isGet) {
             batch = outputs.open()
             // A shard loads an item even to refuse it. So begin with those that would fill the batch if they are large.
             if catalogue.calls.now < outputs.waryUntil {
@@ -87,6 +92,7 @@ final class PlanRun {
         switch operation {
         case .get(let items):
             ItemsRead(items: items, tables: tables, errand: errand).run { next($0.map { .items($0) }) }
+        case .refuse(let error): next(.failure(.failed(.refused(error))))
         case .page(let request):
             PageRead(request, of: tables[request.table].schema, for: errand, then: next).run()
         case .write(let actions, let name):

@@ -9,6 +9,11 @@ package enum TableOperation: Sendable {
     case write([(item: ItemAddress, change: ItemChange)], name: RequestName?)
     /// Gives `page`.
     case page(PageRequest)
+    /// Fails with `refused`. Like the error of a plan, it counts only if the tables were not taken from a cache.
+    case refuse(TableError)
+
+    var isGet: Bool { if case .get = self { true } else { false } }
+    var isRefusal: Bool { if case .refuse = self { true } else { false } }
 }
 
 package enum OperationResult: Equatable, Sendable {
@@ -47,6 +52,8 @@ package struct PageRequest: Sendable {
     package enum Extent: Sendable {
         /// The items of a partition key whose ``ItemKey/sort`` is in a range.
         case partition(ByteBuffer, sortKeys: KeyRange, isReversed: Bool)
+        /// One or more such ranges, one after the other. ``PageRequest/after`` is in the first.
+        case partitions([PartitionRange], isReversed: Bool)
         case segment(Int, of: Int)
     }
 

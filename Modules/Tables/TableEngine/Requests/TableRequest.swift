@@ -12,6 +12,8 @@ package enum TableRequest: Sendable {
 
     /// Answered by `performed`. A table that is being deleted is not found.
     case perform(tables: [String], Plan)
+    /// The same, but the plan and the answer leave out the tables that are not found.
+    case performOnExisting(tables: [String], Plan)
     /// Answered by `table`, with sizes if they are asked for and all shards answer.
     case describe(String, withSizes: Bool)
     /// Adds the sizes to the `table` that answers another request, if all shards answer.
@@ -33,7 +35,7 @@ package enum TableRequest: Sendable {
     /// can begin a backfill, which a visit must not begin again.
     package var suitsAnyPlane: Bool {
         switch self {
-        case .perform, .stream: true
+        case .perform, .performOnExisting, .stream: true
         default: false
         }
     }
