@@ -67,6 +67,8 @@ package struct DynamoCall: Sendable {
         "DeleteItem": ItemCalls.delete, "BatchGetItem": BatchCalls.get, "BatchWriteItem": BatchCalls.write,
         "Query": PageCall.query, "Scan": PageCall.scan,
         "TransactGetItems": TransactionCalls.get, "TransactWriteItems": TransactionCalls.write,
+        "ExecuteStatement": StatementCalls.execute, "BatchExecuteStatement": StatementBatch.execute,
+        "ExecuteTransaction": StatementCalls.transact,
     ]
 
     /// The operations that are offered.

@@ -17,8 +17,8 @@ enum BatchCalls {
         }
     }
 
-    private static let duplicates: TableError = .validation("Provided list of item keys contains duplicates")
-    private static let replyByteLimit: Int = 16 << 20
+    static let duplicates: TableError = .validation("Provided list of item keys contains duplicates")
+    static let replyByteLimit: Int = 16 << 20
 
     static func get(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         let usage: Usage = try Usage(given)

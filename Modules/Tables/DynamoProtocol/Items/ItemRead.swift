@@ -9,6 +9,8 @@ struct ItemRead: Sendable {
     let projection: Projection?
     /// The units of capacity for each 4 KB.
     let rate: Double
+    /// An item that does not meet it counts as absent.
+    var filter: Condition?
 
     static func projection(_ given: Parameters) throws(TableError) -> Projection? {
         try Expressions(given, [.projection: "AttributesToGet"]).projection
@@ -29,6 +31,7 @@ struct ItemRead: Sendable {
         usage.read(stored?.byteCount ?? 0, from: tables[table].schema.id, rate: rate)
         guard let stored else { return nil }
         let item: Item = try Item(packed: stored.bytes)
+        guard filter?.holds(for: item) ?? true else { return nil }
         return projection?.apply(to: item) ?? item
     }
 }

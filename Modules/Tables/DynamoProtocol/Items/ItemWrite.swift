@@ -12,6 +12,12 @@ struct ItemWrite: Sendable {
     /// The place of its table among those of the request.
     var table: Int = 0
     var change: ItemChange
+    /// Whether a failed condition is reported as a duplicate item.
+    private(set) var isInsert: Bool = false
+
+    init(_ change: ItemChange, table: Int, isInsert: Bool) {
+        (self.change, self.table, self.isInsert) = (change, table, isInsert)
+    }
 
     init(_ kind: Kind, _ given: Parameters, usage: Usage) throws(TableError) {
         let attributes: Item = try given.required(kind == .put ? "Item" : "Key").item()
@@ -25,9 +31,12 @@ struct ItemWrite: Sendable {
             case .update: if let update = expressions.update { .update(update) } else { .update(try Update([])) }
             }
         change = ItemChange(action, attributes, if: expressions.condition)
-        change.returnsItemOnFailure =
-            try given["ReturnValuesOnConditionCheckFailure"]?.choice(["ALL_OLD": true, "NONE": false]) ?? false
+        change.returnsItemOnFailure = try Self.returnsItemOnFailure(given)
         change.measuresIndexes = usage.isWanted
+    }
+
+    static func returnsItemOnFailure(_ given: Parameters) throws(TableError) -> Bool {
+        try given["ReturnValuesOnConditionCheckFailure"]?.choice(["ALL_OLD": true, "NONE": false]) ?? false
     }
 
     /// Returns the grants that it needs. It reads if its reply can tell something about the stored item.

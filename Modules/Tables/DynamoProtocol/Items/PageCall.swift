@@ -10,22 +10,11 @@ struct PageCall: Sendable {
         case segment(Int, of: Int)
     }
 
-    private enum Selection: String, CaseIterable {
-        case specific = "SPECIFIC_ATTRIBUTES"
-        case count = "COUNT"
-        case all = "ALL_ATTRIBUTES"
-        case projected = "ALL_PROJECTED_ATTRIBUTES"
-    }
-
     private let tableName: String
-    private let indexName: String?
+    private let source: PageSource
     private let extent: Extent
     private let start: Item?
     private let limit: Int
-    private let filter: Condition?
-    private let selection: Selection
-    private let projection: Projection?
-    private let rate: Double
     private let usage: Usage
     private var skipsLoss: Bool = false
 
@@ -58,12 +47,13 @@ struct PageCall: Sendable {
     }
 
     private init(_ given: Parameters, _ expressions: Expressions, _ extent: Extent) throws(TableError) {
-        (tableName, indexName) = try (given.tableName(), given["IndexName"]?.resourceName())
-        (self.extent, filter, projection) = (extent, expressions.condition, expressions.projection)
+        (tableName, self.extent) = (try given.tableName(), extent)
+        let (indexName, projection) = (try given["IndexName"]?.resourceName(), expressions.projection)
         (start, limit) = try (given["ExclusiveStartKey"]?.item(), given["Limit"]?.integer(1...Int.max) ?? .max)
-        (rate, usage) = try (Usage.readRate(given), Usage(given))
-        selection =
-            try given["Select"]?.choice(among: Selection.allCases, by: \.rawValue)
+        let rate: Double = try Usage.readRate(given)
+        usage = try Usage(given)
+        let selection: PageSource.Selection =
+            try given["Select"]?.choice(among: PageSource.Selection.allCases, by: \.rawValue)
             ?? (projection != nil ? .specific : indexName == nil ? .all : .projected)
         guard (selection == .specific) == (projection != nil) else {
             throw .validation(
@@ -73,11 +63,16 @@ struct PageCall: Sendable {
         guard selection != .projected || indexName != nil else {
             throw .validation("ALL_PROJECTED_ATTRIBUTES can be used only when reading with an IndexName")
         }
+        source = PageSource(
+            indexName: indexName, filter: expressions.condition, projection: projection, selection: selection,
+            rate: rate)
     }
 
     private var translation: Translation {
         Translation([DynamoCall.Access(table: tableName, reads: true)]) { tables throws(TableError) in
-            [.page(try request(for: tables[0]))]
+            var request = try source.request(for: tables[0], after: start, limit: limit, extent: extent(of:after:))
+            request.skipsLoss = skipsLoss
+            return [.page(request)]
         } reply: { tables, results, json in
             switch try results[0].get() {
             case .page(let rows, let isCut):
@@ -88,43 +83,6 @@ struct PageCall: Sendable {
             default:
                 throw Translation.mismatch
             }
-        }
-    }
-
-    private func indexPlace(in table: Table) throws(TableError) -> Int? {
-        guard let indexName else { return nil }
-        guard let place = table.schema.indexes.firstIndex(where: { $0.name == indexName }) else {
-            throw .validation("The table does not have the specified index: \(indexName)")
-        }
-        guard !table.building.contains(table.schema.indexes[place].id) else {
-            throw .validation("Cannot read from backfilling global secondary index: \(indexName)")
-        }
-        guard rate < 1 || !table.schema.indexes[place].isGlobal else {
-            throw .validation("Consistent reads are not supported on global secondary indexes")
-        }
-        return place
-    }
-
-    private func request(for table: Table) throws(TableError) -> PageRequest {
-        let place: Int? = try indexPlace(in: table)
-        let index: IndexSchema? = place.map { table.schema.indexes[$0] }
-        let key: KeySchema = index?.key ?? table.schema.key
-        let after: (table: ItemKey, index: ItemKey?)? = try startKeys(table.schema.key, index?.key)
-        var request: PageRequest = PageRequest(table: 0, try extent(of: key, after: after?.index ?? after?.table))
-        (request.index, request.after, request.limit) = (place, after, limit)
-        request.skipsLoss = skipsLoss
-        if let index { request.fetchesItems = try needsItems(index, of: table.schema) }
-        for path in (projection?.paths ?? []) + (filter?.paths ?? []) { try path.check(in: table.schema) }
-        return request
-    }
-
-    private func startKeys(_ table: KeySchema, _ index: KeySchema?) throws(TableError) -> (ItemKey, ItemKey?)? {
-        guard let start else { return nil }
-        do throws(TableError) {
-            guard start.keeping(table.names + (index?.names ?? [])) == start else { throw KeySchema.mismatch }
-            return try (table.key(exactly: start.keeping(table.names)), index?.checkedKey(of: start))
-        } catch {
-            throw .validation("The provided starting key is invalid: \(error.message)")
         }
     }
 
@@ -139,7 +97,7 @@ struct PageCall: Sendable {
             return .segment(segment, of: count)
         case .keys(let condition, let isReversed):
             let (partition, range): (ByteBuffer, KeyRange) = try condition.keys(in: key)
-            for name in filter?.attributes ?? [] where key.attributes.contains(where: { $0.isNamed(name) }) {
+            for name in source.filter?.attributes ?? [] where key.attributes.contains(where: { $0.isNamed(name) }) {
                 throw .validation(
                     "Filter Expression can only contain non-primary key attributes: Primary key attribute: "
                         + String(buffer: name))
@@ -151,49 +109,12 @@ struct PageCall: Sendable {
         }
     }
 
-    /// Returns whether the request reads attributes that a local index lacks, and throws if a global one does.
-    private func needsItems(_ index: IndexSchema, of schema: TableSchema) throws(TableError) -> Bool {
-        guard let names = schema.names(in: index)?.map({ ByteBuffer(string: $0) }) else { return false }
-        let lacking: ByteBuffer? = projection?.paths.map(\.attribute).first { !names.contains($0) }
-        guard index.isGlobal else {
-            return selection == .all || lacking != nil || filter?.attributes.allSatisfy(names.contains) == false
-        }
-        guard selection != .all else {
-            throw .parameter(
-                "Select type ALL_ATTRIBUTES is not supported for global secondary index \(index.name) because its "
-                    + "projection type is not ALL")
-        }
-        guard let lacking else { return false }
-        throw .parameter("Global secondary index \(index.name) does not project [\(String(buffer: lacking))]")
-    }
-
     private func write(_ rows: [StoredItem], isCut: Bool, of table: Table, to json: inout JSONWriter) throws {
-        let index: IndexSchema? = table.schema.indexes.first { $0.name == indexName }
-        let hasItems: Bool = try index.map { try needsItems($0, of: table.schema) } ?? false
-        var (usage, byteCount, count): (Usage, Int, Int) = (usage, 0, 0)
-        if selection != .count {
-            json.bytes.reserveCapacity(rows.reduce(256) { $0 + $1.bytes.readableBytes + 64 })
-            json.write(name: "Items")
-            json.begin("[")
-        }
-        for row in rows {
-            let item: Item = try Item(packed: row.bytes)
-            let entry: Item? = hasItems ? index.map { table.schema.entry(for: item, in: $0) } : nil
-            byteCount += entry?.byteCount ?? row.byteCount
-            if hasItems { usage.read(row.byteCount, from: table.schema.id, rate: rate) }
-            guard filter?.holds(for: item) ?? true else { continue }
-            count += 1
-            guard selection != .count else { continue }
-            json.write((selection == .projected ? entry : projection?.apply(to: item)) ?? item)
-        }
-        if selection != .count { json.end("]") }
+        var usage: Usage = usage
+        let count: Int = try source.write(rows, of: table.schema, usage: &usage, to: &json)
         json.write("Count", literal: count)
         json.write("ScannedCount", literal: rows.count)
-        if isCut, let last = rows.last {
-            let names: [String] = table.schema.key.names + (index?.key.names ?? [])
-            json.write("LastEvaluatedKey", try Item(packed: last.bytes).keeping(names))
-        }
-        usage.read(byteCount, from: index?.id ?? table.schema.id, rate: rate)
+        if isCut { json.write("LastEvaluatedKey", try source.lastKey(of: rows, in: table.schema)) }
         usage.write(for: table, to: &json)
     }
 }

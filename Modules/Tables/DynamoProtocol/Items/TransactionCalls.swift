@@ -9,7 +9,7 @@ enum TransactionCalls {
 
     static let tooLarge: TableError = .validation("Transaction request cannot be larger than 4 MB")
     /// The limit of the packed changes. The engine applies the limit of 4 MB to the items, by DynamoDB's sizes.
-    private static let packedByteLimit: Int = 8 << 20
+    static let packedByteLimit: Int = 8 << 20
     private static let duplicates: TableError = .validation(
         "Transaction request cannot include multiple operations on one item")
 
@@ -22,11 +22,20 @@ enum TransactionCalls {
             let key: Item = try get.required("Key").item()
             reads.append(ItemRead(table: table, key: key, projection: try ItemRead.projection(get), rate: 2))
         }
-        return Translation(accesses, itemCount: reads.count) { [reads] tables throws(TableError) in
+        return reading(accesses, count: reads.count, usage: usage) { [reads] _ in reads }
+    }
+
+    static func reading(
+        _ accesses: [DynamoCall.Access], count: Int, usage: Usage,
+        _ resolve: @escaping @Sendable ([Table]) throws(TableError) -> [ItemRead]
+    ) -> Translation {
+        Translation(accesses, itemCount: count) { tables throws(TableError) in
+            let reads: [ItemRead] = try resolve(tables)
             let addresses: [ItemAddress] = try reads.map { read throws(TableError) in try read.address(in: tables) }
             guard Set(addresses).count == reads.count else { throw duplicates }
             return [.get(addresses)]
-        } reply: { [reads] tables, results, json in
+        } reply: { tables, results, json in
+            let reads: [ItemRead] = try resolve(tables)
             try checkIsNotCancelled(results[0], count: reads.count)
             var usage: Usage = usage
             try json.objects("Responses", zip(reads, ItemRead.items(in: results[0], count: reads.count))) {
@@ -53,17 +62,32 @@ enum TransactionCalls {
             guard content.readableBytes <= packedByteLimit else { throw tooLarge }
         }
         guard writes.reduce(0, { $0 + $1.change.attributes.byteCount }) <= 4 << 20 else { throw tooLarge }
+        let name: RequestName? = try name(given, content: content, from: origin)
+        return writing(accesses, count: writes.count, as: name, usage: usage) { [writes] _ in writes }
+    }
+
+    static func name(_ given: Parameters, content: ByteBuffer, from origin: DynamoCall.Origin) throws(TableError)
+        -> RequestName?
+    {
         let token: String? = try given["ClientRequestToken"]?.text(1...36)
         let invocation: RequestName? = origin.names(of: "transaction", given)?[0]
-        let name: RequestName? = token.map { origin.name(token: $0, content: content, in: invocation) } ?? invocation
-        return Translation(accesses, itemCount: writes.count) { [writes] tables throws(TableError) in
+        return token.map { origin.name(token: $0, content: content, in: invocation) } ?? invocation
+    }
+
+    static func writing(
+        _ accesses: [DynamoCall.Access], count: Int, as name: RequestName?, usage: Usage,
+        _ resolve: @escaping @Sendable ([Table]) throws(TableError) -> [ItemWrite]
+    ) -> Translation {
+        Translation(accesses, itemCount: count) { tables throws(TableError) in
+            let writes: [ItemWrite] = try resolve(tables)
             let steps: [(item: ItemAddress, change: ItemChange)] = try writes.map { write throws(TableError) in
                 try write.step(in: tables)
             }
             guard Set(steps.map(\.item)).count == steps.count else { throw duplicates }
             return [.write(steps, name: name)]
-        } reply: { [writes] tables, results, json in
-            try checkIsNotCancelled(results[0], count: writes.count)
+        } reply: { tables, results, json in
+            let writes: [ItemWrite] = try resolve(tables)
+            try checkIsNotCancelled(results[0], count: count, writes: writes)
             guard case .written(let reports, let isRepetition) = try results[0].get() else {
                 throw Translation.mismatch
             }
@@ -81,9 +105,9 @@ enum TransactionCalls {
         }
     }
 
-    private static func checkIsNotCancelled(_ result: Result<OperationResult, TableFailure>, count: Int)
-        throws(DynamoReply)
-    {
+    private static func checkIsNotCancelled(
+        _ result: Result<OperationResult, TableFailure>, count: Int, writes: [ItemWrite] = []
+    ) throws(DynamoReply) {
         let none: Reason = ("None", nil, nil)
         let reasons: [Reason]
         switch result {
@@ -92,8 +116,11 @@ enum TransactionCalls {
                 places.contains($0) ? ("TransactionConflict", DynamoReply.conflict, nil) : none
             }
         case .success(.rejected(let errors)):
-            reasons = errors.map { error in
+            reasons = zip(errors, writes).map { error, write in
                 guard let error else { return none }
+                if write.isInsert, error.kind == .conditionFailed {
+                    return ("DuplicateItem", StatementRequest.duplicate, error)
+                }
                 let code: String = error.kind == .conditionFailed ? "ConditionalCheckFailed" : "ValidationError"
                 return (code, error.message, error)
             }
