@@ -50,7 +50,6 @@ import Testing
                 "KeySchema:[{AttributeName:'p',KeyType:'X'}]": "keySchema.1.member.keyType",
                 "KeySchema:[{AttributeName:'p',KeyType:'HASH'},{AttributeName:'c',KeyType:'HASH'}]": "at most 1",
                 "BillingMode:'PROVISIONED',\(units),GlobalSecondaryIndexes:[\(index)]": "for index",
-                "StreamSpecification:{StreamEnabled:true}": "no streams",
                 "ResourcePolicy:''": "grants", "VectorIndexes:[]": "vector",
             ], after: Client.table(definesG: true) + ",TableName:'other',")
         client.refuses("ExecuteStatement", ["": "PartiQL"], as: "UnknownOperation")

@@ -42,10 +42,7 @@ import Testing
     static let refusals: [(String, Int, String)] = [
         (head("Content-Length: 99000000\r\nExpect: 100-continue"), 413, "#ValidationException"),
         (head("Content-Length: 2\r\nContent-Encoding: gzip"), 400, "#ValidationException"),
-        (
-            head(target: "DynamoDBStreams_20120810.ListStreams", "Content-Length: 2"), 400,
-            "does not support DynamoDB Streams"
-        ),
+        (head(target: "DynamoDBStreams_20120810.PutItem", "Content-Length: 2"), 400, "#UnknownOperationException"),
         (head(target: "AmazonSQS.SendMessage", "Content-Length: 2"), 400, "#UnknownOperationException"),
         (head(path: "/dynamodb/", "Content-Length: 2"), 400, "has a path"),
         (head(host: "other.example", "Content-Length: 2\r\nOrigin: http://other.example"), 403, "--allow-host"),

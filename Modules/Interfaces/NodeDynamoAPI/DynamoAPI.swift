@@ -49,7 +49,12 @@ package struct DynamoAPI: Sendable {
                 case .served(let outcome, let pass):
                     let reply = call.reply(to: outcome, mayList: mayList)
                     pass?.finish(reading: reply.body.readableBytes)
-                    let tablesExist = if case .success(.performed) = outcome { true } else { false }
+                    let tablesExist: Bool =
+                        switch outcome {
+                        case .success(.performed): true
+                        case .success(.stream(.page(let stream, _))): stream.phase == .enabled
+                        default: false
+                        }
                     finish(with: reply, tablesExist: tablesExist)
                 case .refused(let failure):
                     finish(with: DynamoReply(refusedByLine: failure))

@@ -69,10 +69,12 @@ package struct DynamoCall: Sendable {
         "TransactGetItems": TransactionCalls.get, "TransactWriteItems": TransactionCalls.write,
         "ExecuteStatement": StatementCalls.execute, "BatchExecuteStatement": StatementBatch.execute,
         "ExecuteTransaction": StatementCalls.transact,
-    ]
+    ].merging(StreamCalls.readers) { $1 }
 
     /// The operations that are offered.
     package static let operations: [String] = readers.keys.sorted()
+    /// Those of them that belong to DynamoDB Streams.
+    package static let streamOperations: [String] = StreamCalls.readers.keys.sorted()
     package static let bodyByteLimit: Int = 16 << 20
 
     private var translation: Translation
@@ -110,6 +112,9 @@ package struct DynamoCall: Sendable {
         do {
             var answer: TableAnswer? = try outcome?.get()
             if case .names(let names) = answer { answer = .names(names.filter(mayList)) }
+            if case .stream(.streams(let all)) = answer {
+                answer = .stream(.streams(all.filter { mayList($0.name.table) }))
+            }
             guard let write = translation.write else { return DynamoReply(json: []) }
             var json: JSONWriter = JSONWriter(escaping: .letters, capacity: 256)
             try json.object { try write(answer, &$0) }

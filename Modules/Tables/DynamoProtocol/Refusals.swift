@@ -2,15 +2,13 @@ import TableItems
 
 /// What DynamoDB has and Toystore does not.
 enum Refusals {
-    private static let streams: String = "tables have no streams"
     private static let regions: String = "a table is replicated within its cluster, not between regions"
     private static let policies: String = "use tokens with grants for tables"
     private static let vectors: String = "tables have no vector indexes"
 
     /// The reasons, by parts of the names of operations.
     private static let operations: KeyValuePairs<String, String> = [
-        "Execute": "use the operations for items in place of PartiQL", "Stream": streams, "GetRecords": streams,
-        "GetShardIterator": streams,
+        "Execute": "use the operations for items in place of PartiQL", "Kinesis": "it needs Amazon Kinesis",
         "Export": "use toystore export", "Import": "use toystore import", "Bulk": "use BatchWriteItem",
         "GlobalTable": regions, "Replica": regions, "ResourcePolicy": policies, "Vectors": vectors,
         "ContributorInsights": "it needs Amazon CloudWatch",
@@ -37,8 +35,5 @@ enum Refusals {
             .validation("Toystore does not support \(name): \(reason)")
         }
         for (name, reason) in parameters where given[name] != nil { throw refusal(name, reason) }
-        if try given["StreamSpecification"]?.members().required("StreamEnabled").flag() == true {
-            throw refusal("StreamSpecification", streams)
-        }
     }
 }

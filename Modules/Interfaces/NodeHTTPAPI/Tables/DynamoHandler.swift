@@ -11,6 +11,7 @@ import NodeGate
 /// Serves one call of DynamoDB's interface, from its head to its response: `POST /` with `X-Amz-Target`.
 final class DynamoHandler {
     private static let targetPrefix: String = "DynamoDB_20120810."
+    private static let streamTargetPrefix: String = "DynamoDBStreams_20120810."
 
     /// Empty if the target is not of DynamoDB.
     private let operation: String
@@ -30,9 +31,7 @@ final class DynamoHandler {
         self.session = session
         tables = DynamoAPI(behind: session.api.gate)
         let authorization = head.authorization
-        let target = head.amazonTarget ?? ""
-        let name = target.utf8.dropFirst(Self.targetPrefix.utf8.count).prefix(64)
-        operation = target.hasPrefix(Self.targetPrefix) ? String(decoding: name, as: UTF8.self) : ""
+        operation = Self.operation(in: head.amazonTarget ?? "") ?? ""
         let attempt = session.api.configuration.trustsInvocationIDs ? SDKAttempt(fields) : nil
         origin = DynamoCall.Origin(
             caller: "", invocation: attempt?.invocation, isRetry: attempt?.mayBeRetry ?? false,
@@ -59,9 +58,8 @@ final class DynamoHandler {
             guard !operation.isEmpty else {
                 throw DynamoReply(
                     error: "UnknownOperationException",
-                    head.amazonTarget?.hasPrefix("DynamoDBStreams_") == true
-                        ? "Toystore does not support DynamoDB Streams"
-                        : "X-Amz-Target must name an operation of DynamoDB, such as \(Self.targetPrefix)GetItem")
+                    "X-Amz-Target must name an operation of DynamoDB, such as \(Self.targetPrefix)GetItem or "
+                        + "\(Self.streamTargetPrefix)GetRecords")
             }
             guard head.contentEncoding?.lowercased() ?? "identity" == "identity" else {
                 throw DynamoReply(
@@ -95,6 +93,14 @@ final class DynamoHandler {
     }
 
     func reply(to fault: HTTPFault) -> Reply { tables.refuse(operation, with: DynamoReply(fault: fault)) }
+
+    /// Returns the operation of a target. The prefix of streams reaches only their operations, which change nothing.
+    private static func operation(in target: String) -> String? {
+        guard target.hasPrefix(targetPrefix) else {
+            return DynamoCall.streamOperations.first { target == streamTargetPrefix + $0 }
+        }
+        return String(decoding: target.utf8.dropFirst(targetPrefix.utf8.count).prefix(64), as: UTF8.self)
+    }
 
     private static func endpointHas(_ part: String) -> DynamoReply {
         DynamoReply(

@@ -9,17 +9,23 @@ struct TableReplies: Sendable {
     let smallBytes: Int
 
     func pass(_ outcome: TableOutcome, on eventLoop: any EventLoop, to completion: @escaping TableDriver.Completion) {
-        guard case .success(.performed(_, let results)) = outcome else {
-            return eventLoop.execute { completion(outcome) }
-        }
         var byteCount = 0
         var isRead = true
-        for case .success(let result) in results {
-            byteCount += result.byteCount
-            switch result {
-            case .written, .rejected: isRead = false
-            case .items, .page, .partialPage: break
+        switch outcome {
+        case .success(.performed(_, let results)):
+            for case .success(let result) in results {
+                byteCount += result.byteCount
+                switch result {
+                case .written, .rejected: isRead = false
+                case .items, .page, .partialPage: break
+                }
             }
+        case .success(.stream(.page(_, let page))):
+            for note in page.records.lazy.map(\.note) {
+                byteCount += note.key.readableBytes + (note.old?.readableBytes ?? 0) + (note.new?.readableBytes ?? 0)
+            }
+        default:
+            return eventLoop.execute { completion(outcome) }
         }
         unread.change(by: byteCount)
         eventLoop.execute { [byteCount, isRead] in

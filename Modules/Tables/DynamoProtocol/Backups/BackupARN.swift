@@ -40,10 +40,7 @@ package struct BackupARN: Equatable, Sendable {
     func precedes(_ other: BackupARN) -> Bool { (time, id) < (other.time, other.id) }
 
     func text(in region: String) -> String {
-        func padded(_ digits: String, to count: Int) -> String {
-            String(repeating: "0", count: max(count - digits.count, 0)) + digits
-        }
-        let name = "\(padded(String(time), to: 14))-\(padded(String(id, radix: 16), to: 8))"
+        let name = "\(String(time, digits: 14))-\(String(id, radix: 16, digits: 8))"
         return "\(TableDescription.arn(of: table, in: region))/backup/\(name)"
     }
 }

@@ -8,7 +8,8 @@ package enum CopyJSON {
     /// Returns the members of the replies to `DescribeTable`, `DescribeTimeToLive` and `ListTagsOfResource` in one
     /// object. It has no sizes, so it changes only with the definition.
     package static func definition(packed: ByteBuffer) throws -> [UInt8] {
-        let table = try Table(packed: packed).with(origin: nil)
+        var table = try Table(packed: packed).with(origin: nil)
+        table.schema.stream = nil
         var json = JSONWriter(escaping: .letters)
         try json.object { json in
             try TableDescription(table, sizes: nil, region: "us-east-1").write(as: "Table", to: &json)

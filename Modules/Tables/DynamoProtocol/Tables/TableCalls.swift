@@ -18,7 +18,7 @@ enum TableCalls {
         "TableClass", "StreamSpecification", "SSESpecification",
     ]
 
-    /// Reads the parameters of `CreateTable`.
+    /// Reads the parameters of `CreateTable` that a restored table has too: all but the stream.
     static func definition(_ given: Parameters) throws(TableError) -> Table {
         let name: String = try given.tableName()
         try Refusals.check(given)
@@ -41,10 +41,11 @@ enum TableCalls {
     }
 
     static func create(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
-        let table: Table = try definition(given)
+        var table: Table = try definition(given)
         try TableEncryption.check(given, from: origin)
+        try StreamSpecification(in: given)?.apply(to: &table.schema)
         let name: String = table.schema.name
-        let request: TableRequest = .edit(name) { old throws(TableError) in
+        let request: TableRequest = .edit(name) { [table] old throws(TableError) in
             guard let old else { return table }
             throw TableError(.inUse, "Table \(old.occupation): \(name)")
         }
@@ -100,10 +101,12 @@ enum TableCalls {
             throw .validation(
                 "UpdateTable needs at least one of GlobalSecondaryIndexUpdates, \(updatable.joined(separator: ", "))")
         }
+        let stream = try StreamSpecification(in: given)
         var translation = Translation(editing: name) { table, settings throws(TableError) in
             let before = settings
             let former: [KeyAttribute] = table.schema.keyAttributes
             try settings.update(given)
+            try stream?.apply(to: &table.schema)
             for update in updates { try apply(update, to: &table.schema.indexes, &settings) }
             try reader.check(table.schema, former: former)
             try settings.checkBilling()

@@ -28,7 +28,8 @@ struct TableDescription {
     private var status: String {
         if table.isDeleting { return "DELETING" }
         if settings.origin?.failure != nil { return "ARCHIVED" }
-        return table.isPlaceholder || table.isArriving ? "CREATING" : "ACTIVE"
+        if table.isPlaceholder || table.isArriving { return "CREATING" }
+        return table.isStreamSettling ? "UPDATING" : "ACTIVE"
     }
 
     func write(as name: String, to json: inout JSONWriter) {
@@ -49,6 +50,7 @@ struct TableDescription {
             settings[index: nil].write(to: &json)
             json.write("DeletionProtectionEnabled", literal: settings.isProtected)
             if let name = settings.tableClass { json.object("TableClassSummary") { $0.write("TableClass", name) } }
+            StreamSpecification.write(of: table.schema, in: region, to: &json)
             guard !table.isDeleting else { return }
             settings.encryption?.write(on: disks, to: &json)
             json.write("CreationDateTime", literal: created)
@@ -56,7 +58,7 @@ struct TableDescription {
                 json.write("AttributeName", attribute.name)
                 json.write("AttributeType", attribute.kind.rawValue)
             }
-            write(table.schema.key, to: &json)
+            Self.write(table.schema.key, to: &json)
             writeIndexes(to: &json) { writeState(ofIndexAt: $1, to: &$0) }
             settings.origin?.write(isInProgress: status == "CREATING", in: region, to: &json)
         }
@@ -71,7 +73,7 @@ struct TableDescription {
             json.write("TableCreationDateTime", time: table.creationTime)
             json.write("BillingMode", settings.billingMode)
             writeSize(at: 0, as: "TableSizeBytes", to: &json)
-            write(table.schema.key, to: &json)
+            Self.write(table.schema.key, to: &json)
             settings[index: nil].write(to: &json)
         }
         json.object("SourceTableFeatureDetails") { json in
@@ -96,7 +98,7 @@ struct TableDescription {
         return String(text)
     }
 
-    private func write(_ key: KeySchema, to json: inout JSONWriter) {
+    static func write(_ key: KeySchema, to json: inout JSONWriter) {
         json.objects("KeySchema", key.names.enumerated()) { json, name in
             json.write("AttributeName", name.element)
             json.write("KeyType", name.offset < key.partition.count ? "HASH" : "RANGE")
@@ -123,7 +125,7 @@ struct TableDescription {
     private func write(_ index: IndexSchema, to json: inout JSONWriter) {
         json.write("IndexName", index.name)
         json.write("IndexArn", "\(arn)/index/\(index.name)")
-        write(index.key, to: &json)
+        Self.write(index.key, to: &json)
         json.object("Projection") { json in
             guard let names = index.projected else { return json.write("ProjectionType", "ALL") }
             json.write("ProjectionType", names.isEmpty ? "KEYS_ONLY" : "INCLUDE")
