@@ -14,7 +14,7 @@ enum CheckpointCalls {
         func value(_ name: String) throws(TableError) -> ByteBuffer? {
             (try given[name]?.text(1...StreamCheckpoint.byteLimit)).map { ByteBuffer(string: $0) }
         }
-        let name: String = try given.required("Name").resourceName()
+        let name: String = try given.required("Name").text(1...255)
         return try translate(
             .swapCheckpoint(table: given.tableName(), name: name, old: value("Old"), new: value("New")), given)
     }
