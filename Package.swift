@@ -407,7 +407,7 @@ let package = Package(
                 "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
-                "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots",
+                "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "ConnectionAdmission",
             ]),
         module(
             "NodeSettings", in: "Node",

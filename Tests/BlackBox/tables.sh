@@ -23,6 +23,7 @@ clients use || fail "a check has failed" n1.log
 prints '^31$' dynamodb scan --table-name orders --page-size 7 --query Count
 prints '^things .* 1\.9 MiB +- +score$' "$toystore" tables
 prints '^toystore_table_invocation_collisions_total [1-9]' curl -s "$(url 2)/metrics"
+prints '^toystore_table_requests_total\{operation="GetRecords",result="ok"\} [1-9]' curl -s "$(url 2)/metrics"
 says n2 'collision of invocation IDs.*things' 10
 
 succeeds clients show
@@ -34,5 +35,5 @@ for index in 1 2 3; do says "n$index" '^ready ' 60; done
 eventually "$toystore" status --check
 succeeds clients show
 diff before out >differences || fail "the tables differ after a kill of all nodes" differences
-echo "ok: tables, items and receipts outlast a kill of all nodes"
+echo "ok: tables, items, streams and receipts outlast a kill of all nodes"
 succeeds clients ignore

@@ -65,7 +65,7 @@ extension ServedNode {
         ]
         let served = [
             "survey", "ListTables", "ListBackups", "DescribeTable", "DescribeContinuousBackups", "apply readRecord",
-            "apply follow",
+            "apply follow", "ListStreams",
         ]
         try await ServedNode.run(members: 2, configure: { _ in }) { node in
             try await node.advance(to: .standby)

@@ -176,6 +176,8 @@ extension Visit {
     private static let keyed = #""TableName":"kept","Key":{"id":{"S":"k"}}"#
     private static let arn = #""ResourceArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept""#
     private static let backupARN = #""BackupArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept/backup/1-2""#
+    private static let streamARN: String =
+        #""StreamArn":"arn:aws:dynamodb:us-east-1:000000000000:table/kept/stream/2027-01-01T00:00:00.000""#
     private static let tables: [Visit] = [
         table("ListTables", "", []),
         table("DescribeTable", #""TableName":"kept""#, [access()]),
@@ -196,6 +198,8 @@ extension Visit {
         table(
             "RestoreTableToPointInTime", #""SourceTableName":"other","TargetTableName":"kept""#,
             [access("other", reads: true), access(writes: true)]),
+        table("ListStreams", "", []),
+        table("DescribeStream", streamARN, [access(reads: true)]),
         table("GetItem", keyed, [access(reads: true)]),
         table("Scan", #""TableName":"other""#, [access("other", reads: true)]),
         table("PutItem", #""TableName":"kept","Item":{"id":{"S":"k"}}"#, [access(writes: true)]),

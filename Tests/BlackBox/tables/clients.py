@@ -6,6 +6,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from http.client import HTTPConnection
+from itertools import cycle
 from pprint import pprint
 from threading import Event
 from unittest import mock
@@ -251,7 +252,33 @@ def expired_items_are_deleted():
     check_index(third, "sessions", "ends")
 
 
+def changes_of(table: str) -> list[dict]:
+    """Returns the records of a table's stream, each from another node."""
+    readers = cycle([SESSION.client("dynamodbstreams", endpoint_url=node) for node in NODES])
+    arn = next(readers).list_streams(TableName=table)["Streams"][0]["StreamArn"]
+    (shard,) = next(readers).describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]
+    start = next(readers).get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")
+    iterator, records = start["ShardIterator"], []
+    while (page := next(readers).get_records(ShardIterator=iterator, Limit=1))["Records"]:
+        iterator = page["NextShardIterator"]
+        records += page["Records"]
+    return records
+
+
+def a_stream_has_the_changes_from_all_nodes() -> None:
+    create(first, "watched")
+    first.update_table(TableName="watched", StreamSpecification={"StreamEnabled": True, "StreamViewType": "OLD_IMAGE"})
+    first.get_waiter("table_exists").wait(TableName="watched")
+    second.put_item(TableName="watched", Item=key("a"))
+    third.put_item(TableName="watched", Item={**key("a"), "n": number(1)})
+    first.delete_item(TableName="watched", Key=key("a"))
+    wait_until(lambda: len(changes_of("watched")) >= 3, "the stream has all records")
+    changes = [(record["eventName"], record["dynamodb"].get("OldImage")) for record in changes_of("watched")]
+    assert changes == [("INSERT", None), ("MODIFY", key("a")), ("REMOVE", {**key("a"), "n": number(1)})], changes
+
+
 if sys.argv[1] == "show":
+    pprint(changes_of("watched"))
     # This changes nothing as long as the nodes remember these requests.
     add_once(NODES[1], 3)
     for table in first.list_tables()["TableNames"]:
@@ -273,6 +300,7 @@ else:
         a_repeated_request_counts_once,
         workers_that_share_their_invocation_ids_all_count,
         a_retry_whose_item_is_no_longer_kept_ends_with_an_error,
+        a_stream_has_the_changes_from_all_nodes,
         bad_input_has_no_effect,
         expired_items_are_deleted,
     ):

@@ -35,8 +35,8 @@ def keys(name):
     return [line.partition("=")[2] for line in Path(name).read_text().split()]
 
 
-def client(key, secret, url=URL):
-    return boto3.client("dynamodb", endpoint_url=url, aws_access_key_id=key, aws_secret_access_key=secret)
+def client(key, secret, url=URL, service: str = "dynamodb"):
+    return boto3.client(service, endpoint_url=url, aws_access_key_id=key, aws_secret_access_key=secret)
 
 
 def outcome(call, **parameters):
@@ -78,6 +78,22 @@ def check_grants():
     assert names == [["shop-carts"], ["shop-carts", "wages"], []], names
 
 
+def check_streams() -> None:
+    enabled = {"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"}
+    for table in ("shop-carts", "wages"):
+        client(*keys("writer")).update_table(TableName=table, StreamSpecification=enabled)
+    reader, *_ = everybody = [client(*keys(name), service="dynamodbstreams") for name in ("reader", "writer", "keys")]
+    names = [[stream["TableName"] for stream in each.list_streams()["Streams"]] for each in everybody]
+    assert names == [["shop-carts"], ["shop-carts", "wages"], []], names
+    stream = {"StreamArn": reader.list_streams()["Streams"][0]["StreamArn"]}
+    (shard,) = reader.describe_stream(**stream)["StreamDescription"]["Shards"]
+    start = {**stream, "ShardId": shard["ShardId"], "ShardIteratorType": "LATEST"}
+    place = {"ShardIterator": reader.get_shard_iterator(**start)["ShardIterator"]}
+    for operation, parameters in (("describe_stream", stream), ("get_shard_iterator", start), ("get_records", place)):
+        outcomes = [outcome(getattr(each, operation), **parameters) for each in everybody]
+        assert outcomes == ["ok", DENIED, DENIED], (operation, outcomes)
+
+
 def check_logins():
     assert outcome(client(keys("shop")[0], keys("reader")[1]).list_tables) == "InvalidSignatureException"
     assert outcome(client(*keys("brief")).list_tables) == "ExpiredTokenException"
@@ -116,6 +132,7 @@ def check_logins():
 
 if sys.argv[1] == "grants":
     check_grants()
+    check_streams()
     check_logins()
 else:
     print(*(outcome(client(*keys(name)).describe_limits) for name in sys.argv[2:]))
