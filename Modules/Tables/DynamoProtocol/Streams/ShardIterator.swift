@@ -20,7 +20,7 @@ struct ShardIterator {
         let text = try member.bytes()
         try member.check(text.readableBytes, in: 1...2048)
         guard var bytes = text.withUnsafeReadableBytes({ Base64.decode($0) }),
-            let checksum: UInt64 = try? bytes.unpack(), checksum == Checksum.of(bytes, seed: Self.format),
+            let checksum = try? UInt64(decoding: &bytes), checksum == Checksum.of(bytes, seed: Self.format),
             let stream = try? StreamName(decoding: &bytes), let place = try? StreamIterator(packed: bytes),
             (try? member.checked(stream.table)) != nil
         else { throw .validation("Invalid ShardIterator: give one that GetShardIterator or GetRecords has returned") }
