@@ -115,6 +115,9 @@ package struct DynamoCall: Sendable {
             if case .stream(.streams(let all)) = answer {
                 answer = .stream(.streams(all.filter { mayList($0.name.table) }))
             }
+            if case .stream(.sizes(let all)) = answer {
+                answer = .stream(.sizes(all.filter { mayList($0.stream.name.table) }))
+            }
             guard let write = translation.write else { return DynamoReply(json: []) }
             var json: JSONWriter = JSONWriter(escaping: .letters, capacity: 256)
             try json.object { try write(answer, &$0) }

@@ -48,12 +48,18 @@ enum StreamCalls {
         _ = try filter?.required("Type").choice(["CHILD_SHARDS": true])
         _ = try filter?.required("ShardId").text(shardIDLengths)
         let listsShard = filter == nil && arn.shardID > start
+        // DynamoDB does not have it. The dashboard needs it to read the end of a stream.
+        let showsExtent: Bool = try given["WithExtent"]?.flag() ?? false
         return translate(.describe(arn.name), of: arn.name) { answer, json in
             guard case .description(let stream, let extent) = answer else { throw Translation.mismatch }
             let description = StreamDescription(stream: stream, region: origin.region())
             json.object("StreamDescription") { json in
                 description.writeSummary(as: text, to: &json)
                 description.writeDetails(with: extent, listsShard: listsShard, to: &json)
+                guard showsExtent else { return }
+                json.write("RecordCount", literal: extent.recordCount)
+                json.write("SizeBytes", literal: extent.byteCount)
+                json.write("LatestSequenceNumber", SequenceNumber(ofRecordAt: extent.end).text)
             }
         }
     }

@@ -11,7 +11,7 @@ struct StreamDescription {
 
     private var arn: StreamARN { StreamARN(stream.name) }
 
-    private var status: String {
+    var status: String {
         switch stream.phase {
         case .enabling: "ENABLING"
         case .enabled: "ENABLED"

@@ -8,6 +8,7 @@ enum DraftCalls {
         "DescribeTableSource": findSource, "BeginTableDraft": begin, "LoadTableDraft": load,
         "InstallTableDraft": install, "DiscardTableDraft": discard, "RecoverTables": RecoveryCall.read,
         "ListCheckpoints": CheckpointCalls.list, "SwapCheckpoint": CheckpointCalls.swap,
+        "MeasureStreams": StreamSpaceCalls.measure, "PurgeStreams": StreamSpaceCalls.purge,
     ]
 
     private static func findSource(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {

@@ -7,7 +7,10 @@ import TableItems
 enum RecoveryCall {
     static func read(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         let shard: Int? = try given["Shard"]?.integer(0...Sharding.widest.count - 1)
-        let request = RecoveryRequest(group: shard.map { .shard($0) } ?? .catalogue, work: try work(given))
+        let log: Int? = try given["Log"]?.integer(0...TableGroup.logs.count - 1)
+        guard shard == nil || log == nil else { throw .validation("Give only one of Shard and Log") }
+        let group: TableGroup = shard.map(TableGroup.shard) ?? log.map(TableGroup.log) ?? .catalogue
+        let request = RecoveryRequest(group: group, work: try work(given))
         return Translation(accesses: [], request: .recover(request)) { answer, json in
             guard case .recovery(let report) = answer else { throw Translation.mismatch }
             let cursor: Item? = report.next.map { Item([Item.Attribute(ByteBuffer(string: "row"), .binary($0))]) }
