@@ -4,8 +4,8 @@ import Testing
 @testable import RowGroups
 
 @Suite struct UpkeepProblemTests {
-    @Test func `the status has one problem for each database, the catalogue, the logbook, and all shards together`() {
+    @Test func `the status has one problem for each database, the catalogue, the logbook, all shards and all logs`() {
         let troubles = GroupKind.all.map { UpkeepTrouble(group: $0.name, chore: .visit, failure: .timeout) }
-        #expect(UpkeepProblem.all(in: troubles).count == 19)
+        #expect(UpkeepProblem.all(in: troubles).count == 20)
     }
 }

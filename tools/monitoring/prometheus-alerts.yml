@@ -205,6 +205,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has values that no other member has confirmed."
           description: "Restore or discard them with toystore quarantine."
+      # A shard throttles writes at 16 MiB. Raise the limit for a table that gets more than 1 MiB of changes a second.
+      - alert: ToystoreStreamHasBacklog
+        expr: max by (job, table) (toystore_table_outbox_bytes) > 8 * 2^20
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Changes of {{ $labels.table }} wait for its stream, so its writes may be throttled."
+          description: "Look at toystore status --check, and at toystore streams."
 
   - name: toystore-security
     rules:

@@ -21,6 +21,9 @@ package struct UpkeepProblem: Sendable {
         case (.database(let number), true):
             summary = "atomic database \(number) has lost data that no owner has"
             detail = "replace it with toystore restore DIR --atomic-db \(number) --replace, or clear it with FLUSHDB"
+        case (.tables(.log), true):
+            summary = "the streams of tables have lost data that no owner has"
+            detail = "toystore repair --lost names them, and toystore repair --accept-loss begins new ones"
         case (.tables, true):
             summary = "the tables have lost data that no owner has"
             detail =
@@ -45,8 +48,8 @@ package struct UpkeepProblem: Sendable {
     private static func purpose(of chore: UpkeepTrouble.Chore, for kind: GroupKind) -> String {
         switch (chore, kind) {
         case (.visit, .database): "remove expired keys"
-        case (.visit, .tables(.shard)): "finish transactions and remove expired items"
-        case (.visit, .tables(.catalogue)): "build indexes and remove deleted tables"
+        case (.visit, .tables(.shard)): "finish transactions, feed streams and remove expired items"
+        case (.visit, .tables(.catalogue)): "build indexes, open or close streams, and remove deleted tables"
         case (.visit, .tables(.log)): "remove old records of streams"
         case (.sweep, _): "free unused pages"
         case (.scrub, _), (.visit, .logbook): "check the stored pages"

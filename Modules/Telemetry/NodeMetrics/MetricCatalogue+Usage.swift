@@ -18,6 +18,9 @@ extension MetricCatalogue {
         durations("toystore_table_call_duration_seconds", "Their durations.", of: .table),
         size("toystore_table_items", "Items of a table.", of: .table) { $0.items },
         size("toystore_table_size_bytes", "Their estimated size, without indexes.", of: .table) { $0.bytes },
+        size("toystore_table_stream_records", "Records in its streams.", of: .table) { $0.streamRecords },
+        size("toystore_table_stream_size_bytes", "Their size.", of: .table) { $0.streamBytes },
+        size("toystore_table_outbox_bytes", "Changes on their way into its streams.", of: .table) { $0.outboxBytes },
     ]
 
     private static func outcomes(_ name: String, _ help: String, of kind: DataUsage.Kind) -> Metric {

@@ -337,3 +337,16 @@ tests:
             exp_annotations:
               summary: The standby j is more than five minutes behind.
               description: Look at the output of its follower, and at the status of the primary.
+  - name: a lasting backlog of a stream raises an alert, and a burst does not
+    interval: 1m
+    input_series:
+      - {series: 'toystore_table_outbox_bytes{job="j",instance="n1",table="stuck"}', values: 9000000x10}
+      - {series: 'toystore_table_outbox_bytes{job="j",instance="n1",table="busy"}', values: 9000x3 9000000x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ToystoreStreamHasBacklog
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, table: stuck}
+            exp_annotations:
+              summary: Changes of stuck wait for its stream, so its writes may be throttled.
+              description: Look at toystore status --check, and at toystore streams.

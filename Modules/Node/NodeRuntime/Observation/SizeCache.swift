@@ -8,12 +8,13 @@ import StateMachines
 import Synchronization
 import TableEngine
 
-/// The sizes of the atomic databases and of some tables. They are measured only when somebody asks, in one round at a
-/// time. Thread-safe.
+/// The sizes of the atomic databases and of some tables and their streams. They are measured only when somebody asks,
+/// in one round at a time. Thread-safe.
 final class SizeCache: Sendable {
     private struct State: Sendable {
         var databases: [Int: DataUsage] = [:]
         var tables: [String: DataUsage] = [:]
+        var streams: [DataUsage] = []
         /// When the next round may begin; `nil` while one runs.
         var nextRound: NIODeadline? = .distantPast
     }
@@ -40,8 +41,11 @@ final class SizeCache: Sendable {
         self.eventLoop = eventLoop
     }
 
-    /// The databases that have keys, and the chosen tables.
-    var current: [DataUsage] { DataUsage.merging(state.withLock { Array($0.databases.values) + $0.tables.values }) }
+    /// The databases that have keys, and the chosen tables. The streams of a table follow in an entry of their own.
+    var current: [DataUsage] {
+        let known = state.withLock { $0 }
+        return DataUsage.merging(Array(known.databases.values) + known.tables.values) + known.streams
+    }
 
     /// Begins a round if one is due, and calls `completion` when that or the ``patience`` ends; otherwise at once.
     func refresh(preferring names: [String] = [], completion: @escaping @Sendable () -> Void = {}) {
@@ -85,7 +89,10 @@ final class SizeCache: Sendable {
     private func chooseTables(preferring busiest: [String], in round: CountdownLatch) {
         tables.perform(.list, on: eventLoop) { outcome in
             guard case .success(.names(let names)) = outcome else {
-                self.state.withLock { $0.tables = $0.tables.mapValues { DataUsage(.table, name: $0.name) } }
+                self.state.withLock { state in
+                    state.tables = state.tables.mapValues { DataUsage(.table, name: $0.name) }
+                    state.streams = []
+                }
                 return round.countDown()
             }
             var rest = Set(names)
@@ -95,7 +102,27 @@ final class SizeCache: Sendable {
                 let earlier = exchange(&state.tables, with: [:])
                 for name in chosen { state.tables[name] = earlier[name] ?? DataUsage(.table, name: name) }
             }
-            self.measure(tables: chosen[...], in: round)
+            let parts = CountdownLatch(2) { round.countDown() }
+            self.measure(tables: chosen[...], in: parts)
+            self.measureStreams(of: chosen, among: Set(names), in: parts)
+        }
+    }
+
+    /// Keeps those of the chosen tables, and of as many others with the fullest outboxes, so that a backlog shows.
+    private func measureStreams(of chosen: [String], among existing: Set<String>, in round: CountdownLatch) {
+        tables.perform(.stream(.measure(table: nil)), on: eventLoop) { outcome in
+            var all: [DataUsage] = []
+            if case .success(.stream(.sizes(let sizes))) = outcome {
+                all = Dictionary(grouping: sizes, by: \.stream.name.table).map { name, own in
+                    DataUsage(ofStreams: own, table: name, isListed: existing.contains(name))
+                }
+            }
+            all.removeAll { $0.deleted == true && $0.streamBytes == 0 && $0.outboxBytes == 0 }
+            all.sort { $0.urgency > $1.urgency }
+            let others = all.filter { !chosen.contains($0.name) }.prefix(DataUsage.tableLimit)
+            let kept: [DataUsage] = all.filter { chosen.contains($0.name) } + others
+            self.state.withLock { $0.streams = kept }
+            round.countDown()
         }
     }
 
@@ -117,4 +144,21 @@ final class SizeCache: Sendable {
             self.measure(tables: names.dropFirst(), in: round)
         }
     }
+}
+
+extension DataUsage {
+    fileprivate init(ofStreams sizes: [StreamSize], table: String, isListed: Bool) {
+        func sum(_ part: (StreamSize) -> Int?) -> Int? {
+            let known = sizes.compactMap(part)
+            return known.count == sizes.count ? known.reduce(0, &+) : nil
+        }
+        self.init(.table, name: table)
+        streamRecords = sum { $0.log?.recordCount }
+        streamBytes = sum { $0.log.map { Int(clamping: $0.byteCount) } }
+        outboxBytes = sum { $0.outboxBytes.map { Int(clamping: $0) } }
+        // A table with an enabled stream was created after the listing.
+        if !isListed, sizes.allSatisfy({ $0.stream.phase != .enabled }) { deleted = true }
+    }
+
+    fileprivate var urgency: (Int, Int, String) { (outboxBytes ?? 0, streamBytes ?? 0, name) }
 }
