@@ -30,6 +30,8 @@ struct LossReport: Encodable {
     let damagedAtomicDatabases: [Int]
     let earlierStates: [EarlierState]
     let rebuilding: Bool
+    /// The tables to which `--accept-loss` gives, or has given, a new stream. Absent if they are not known.
+    let newStreams: [String]?
 
     /// Reads all of their pages. With `acceptAll`, each goes back to an earlier state that a member keeps.
     /// Without one, the tables give up what is lost. A database does not, because its values span pages.
@@ -47,7 +49,7 @@ struct LossReport: Encodable {
                 if let state { states.append(state) }
                 if state?.installed != true { damaged.append(number) }
             }
-            found = try await recovery.run(mode)
+            found = try await recovery.run(mode, withLogs: links.supportsStreams)
             if rebuildsIndexes { try await recovery.rebuildIndexes() }
         } catch {
             // A repetition no longer finds what has gone back.
@@ -59,7 +61,12 @@ struct LossReport: Encodable {
         damagedAtomicDatabases = damaged
         earlierStates = states
         rebuilding = rebuildsIndexes
-        warnings = found.warnings + (rebuildsIndexes ? [Self.rebuildWarning] : [])
+        newStreams = await recovery.tablesWithStreams()
+        warnings = found.warnings + (rebuildsIndexes ? Self.effects(newStreams: newStreams) : [])
+    }
+
+    private static func effects(newStreams: [String]?) -> [String] {
+        [rebuildWarning, TableRecovery.warning(ofNewStreams: newStreams)].compactMap(\.self)
     }
 
     private static func earlierState(of number: Int, installs: Bool, through links: MemberLinks) async throws
@@ -80,7 +87,10 @@ struct LossReport: Encodable {
     var text: String {
         let databases: [String] = damagedAtomicDatabases.map { "atomic database \($0) has lost data\n" }
         let lines = gaps.text + (databases + earlierStates.map(\.line)).joined()
-        let advice: String = rebuilding ? Self.rebuildWarning : Self.blindSpot
+        var advice: String = rebuilding ? Self.effects(newStreams: newStreams).joined(separator: "\n") : Self.blindSpot
+        if !rebuilding, let newStreams, !newStreams.isEmpty {
+            advice += " That begins new streams for \(newStreams.joined(separator: ", "))."
+        }
         return (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + advice + "\n"
     }
 
@@ -90,7 +100,10 @@ struct LossReport: Encodable {
             "Replace database \(number) with toystore restore DIR --atomic-db \(number) --replace, clear it with "
                 + "FLUSHDB, or keep what is left with toystore export and toystore import --replace."
         }
-        if !gaps.allSatisfy(\.givenUp) {
+        if gaps.contains(where: { !$0.givenUp && $0.log != nil }) {
+            ways.append("No backup has the records of streams: give them up with toystore repair --accept-loss.")
+        }
+        if gaps.contains(where: { !$0.givenUp && $0.log == nil }) {
             ways.append(
                 "Replace the tables with toystore restore DIR --table NAME --replace, or keep what is left with "
                     + "toystore repair --accept-loss.")

@@ -52,6 +52,7 @@ struct Toystore: ParsableCommand {
                 name: "Data",
                 subcommands: [
                     Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Databases.self, Tables.self,
+                    Streams.self,
                     Export.self, Import.self, Lock.self,
                 ]),
             CommandGroup(

@@ -7,17 +7,21 @@ struct UsageReport {
     let rows: [DataUsage]
 
     func text(for screen: Screen) -> String {
-        var table = Table(columns: [.left] + Array(repeating: .right, count: 6))
-        table.add(
-            header: ["DATA", "REQUESTS/S", "ERRORS/S", "FAILS/S", "P99", "ITEMS", "SIZE"],
-            optional: ["ERRORS/S", "ITEMS", "SIZE"])
+        func count(_ value: Int?) -> String? { value.map { Quantity.count(UInt64(clamping: $0)) } }
+        func bytes(_ value: Int?) -> String? { value.map { Quantity.bytes(UInt64(clamping: $0)) } }
+        let hasStreams = rows.contains { $0.streamBytes != nil || $0.outboxBytes != nil }
+        var header = ["DATA", "REQUESTS/S", "ERRORS/S", "FAILS/S", "P99", "ITEMS", "SIZE"]
+        if hasStreams { header += ["RECORDS", "STREAMS", "OUTBOX"] }
+        var table = Table(columns: [.left] + Array(repeating: .right, count: header.count - 1))
+        table.add(header: header, optional: ["RECORDS", "ERRORS/S", "ITEMS", "OUTBOX", "STREAMS", "SIZE"])
         for row in rows {
             let rates = [row.requestsPerSecond, row.errorsPerSecond, row.failuresPerSecond].map(Quantity.rate)
-            let figures: [String?] = [
-                row.p99Microseconds.map(Quantity.microseconds), row.items.map { Quantity.count(UInt64(clamping: $0)) },
-                row.bytes.map { Quantity.bytes(UInt64(clamping: $0)) },
+            var figures: [String?] = [
+                row.p99Microseconds.map(Quantity.microseconds), count(row.items), bytes(row.bytes),
             ]
-            let cells: [String] = ["\(row.kind.rawValue) \(row.name)"] + rates + figures.map { $0 ?? "-" }
+            if hasStreams { figures += [count(row.streamRecords), bytes(row.streamBytes), bytes(row.outboxBytes)] }
+            let title = "\(row.deleted == true ? "deleted " : "")\(row.kind.rawValue) \(row.name)"
+            let cells: [String] = [title] + rates + figures.map { $0 ?? "-" }
             table.add(cells, styles: row.failuresPerSecond > 0 ? [3: .bad] : [:])
         }
         return table.text(for: screen)

@@ -58,6 +58,10 @@ restores_in_place() {
     cmp original out || fail "the restored table differs"
 }
 
+enable_stream() {
+    dynamodb update-table --table-name orders --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE
+}
+
 advances "before the upgrade"
 for index in 1 2 3; do
     stop_node "$index"
@@ -74,6 +78,9 @@ for index in 1 2 3; do
     (($(grep -c " $version\.0" out) == 3 - index)) || fail "the status has wrong releases" out
     ((index != 1)) || restores_in_place
     ((index != 2)) || prints '"oneInstant" : false' "$new/toystore" backup mixed --json
+    ((index != 2)) || prints 'n3 runs a release' enable_stream
+    ((index != 2)) || refused 3 'n3 runs a release' "$new/toystore" streams
+    ((index != 2)) || succeeds "$new/toystore" repair --lost
 done
 
 touch finish
@@ -81,7 +88,8 @@ for name in "${!loads[@]}"; do
     ends "${loads[$name]}" 300
     ((status == 0)) || fail "the clients of $name have seen a wrong result" "$name.log"
 done
-# The earlier release restores a table that was read from a snapshot.
+# The earlier release restores a table that was read from a snapshot, without its stream.
+succeeds enable_stream
 prints '"oneInstant" : true' "$new/toystore" backup later --json
 succeeds "${copies[@]}" delete orders
 prints 'orders was restored' "$old/toystore" restore later --table orders

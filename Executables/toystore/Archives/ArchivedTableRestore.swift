@@ -31,6 +31,8 @@ struct ArchivedTableRestore: RestoreTarget {
         current = try await remote.definition()
     }
 
+    var hasStream: Bool { current?.hasStream == true }
+
     func survey() async throws -> OverwriteRule.Place { try await TableRestore.place(of: remote, current, for: source) }
 
     func install(at pace: RestorePace, replacing: Bool) async throws -> Bool {

@@ -2,9 +2,16 @@ import Backup
 
 /// The place in the cluster to which a table or a database goes.
 protocol RestoreTarget {
+    /// Whether it has a table with a stream, which ends with that table.
+    var hasStream: Bool { get }
+
     func survey() async throws -> OverwriteRule.Place
     /// Fills the place. Returns `false` if it has got data that has to stay.
     func install(at pace: RestorePace, replacing: Bool) async throws -> Bool
+}
+
+extension RestoreTarget {
+    var hasStream: Bool { false }
 }
 
 /// Restores the tables and databases of a source, each by itself.
@@ -45,9 +52,17 @@ struct PartRestore {
         }
         let progress: BackupProgress = BackupProgress(
             "restoring \(part.title)", byteCount: part.file.byteCount, on: console)
-        defer { progress.end() }
-        return try await target.install(at: RestorePace(rate: rate, progress: progress), replacing: rule.replaces)
-            ? .restored : .leftAlone(.occupied, isMissing: true)
+        do {
+            defer { progress.end() }
+            guard try await target.install(at: RestorePace(rate: rate, progress: progress), replacing: rule.replaces)
+            else { return .leftAlone(.occupied, isMissing: true) }
+        }
+        if target.hasStream, case .table(let file, let name) = part {
+            console.remark(
+                "the stream of \(name ?? file.table) has ended without records of the restore: "
+                    + "enable a new one with UpdateTable\n")
+        }
+        return .restored
     }
 
     private func target(of part: BackupPart) async throws -> any RestoreTarget {

@@ -95,6 +95,9 @@ struct Restoration {
         console.ifInterrupted(say: "Lost items may count as absent now. Run the command again.\(samePoint)")
         let gaps = try await recovery.run(selection.acceptLoss ? .acceptAll : .accept(of: replaced))
         console.remark(gaps.text)
+        let affected = Set(gaps.filter(\.givenUp).flatMap(\.tables)).subtracting(replaced)
+        let renewed = await recovery.tablesWithStreams()?.filter { affected.contains($0) }
+        if let warning = TableRecovery.warning(ofNewStreams: renewed) { console.remark(warning + "\n") }
         return gaps
     }
 

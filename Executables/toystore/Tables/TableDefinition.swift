@@ -21,6 +21,7 @@ struct TableDefinition: Sendable {
 
     var tags: [JSONSlice] { json["Tags"]?.elements ?? [] }
     var isIncomplete: Bool { tags.contains { $0["Value"] == Self.incompleteMark } }
+    var hasStream: Bool { table["StreamSpecification"]?["StreamEnabled"] == JSONSlice("true") }
     var isProtected: Bool { table["DeletionProtectionEnabled"] == JSONSlice("true") }
 
     /// The attribute of the time to live, if that is on.
@@ -38,7 +39,7 @@ struct TableDefinition: Sendable {
         }
     }
 
-    /// The parameters of `CreateTable`, without the name, the tags and the encryption.
+    /// The parameters of `CreateTable`, without the name, the tags, the stream and the encryption.
     var creation: [(String, JSONSlice?)] {
         let mode: JSONSlice? = table["BillingModeSummary"]?["BillingMode"]
         func shape(of part: JSONSlice) -> [(String, JSONSlice?)] {

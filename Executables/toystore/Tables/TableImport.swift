@@ -21,6 +21,9 @@ final class TableImport {
         definition = try await table.existingDefinition()
         indexKeys = GlobalIndexKeys(of: definition.table)
         progress = BulkProgress(on: console)
+        if definition.hasStream {
+            console.remark("the stream of \(table.name) gets a record of each item that changes\n")
+        }
     }
 
     /// Why the table lacks items although all files were read; `nil` if it does not.

@@ -15,6 +15,8 @@ struct TableRestore: RestoreTarget {
 
     private var source: JSONSlice { JSONSlice(string: file.id.description) }
 
+    var hasStream: Bool { current?.hasStream == true }
+
     func survey() async throws -> OverwriteRule.Place {
         try await Self.place(of: table, current, for: file.id, wasRestoredInPlace: wasRestoredInPlace)
     }

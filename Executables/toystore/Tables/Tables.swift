@@ -41,8 +41,11 @@ struct Tables: Verb {
         /// The attribute of the time to live. Absent if that is off.
         let ttl: String?
         let restoreIsIncomplete: Bool
+        /// Absent if it has none.
+        let streams: [StreamReport]?
 
-        init(_ name: String, _ definition: TableDefinition) {
+        init(_ name: String, _ definition: TableDefinition, streams: [StreamReport]?) {
+            self.streams = streams
             func number(_ name: String) -> UInt64? { definition.table[name].flatMap { UInt64($0.description) } }
             (self.name, keys, items, bytes) = (name, definition.keyNames, number("ItemCount"), number("TableSizeBytes"))
             receiptBytes = number("ReceiptBytes")
@@ -54,38 +57,63 @@ struct Tables: Verb {
             (ttl, restoreIsIncomplete) = (definition.expiryAttribute?.string, definition.isIncomplete)
         }
 
-        var cells: [String] {
+        func cells(withStreams: Bool) -> [String] {
             // The name of an attribute may have control characters.
             func shown(_ attribute: String) -> String {
                 attribute.allSatisfy { $0.isLetter || $0.isNumber || "._-#".contains($0) }
                     ? attribute : Key(bytes: ByteBuffer(string: attribute)).quoted
             }
-            return [
+            let sizes: [String] = [
                 name, keys.map(shown).joined(separator: ", "), items.map { Quantity.count($0) } ?? "?",
                 bytes.map { Quantity.bytes($0) } ?? "?", receiptBytes.map { Quantity.bytes($0) } ?? "?",
-                ttl.map(shown) ?? "-",
-                indexes.isEmpty ? "-" : indexes.map(\.text).joined(separator: ", "),
             ]
+            let streamed: [String] = withStreams ? (streams ?? []).sizeCells : []
+            let rest: [String] = [
+                ttl.map(shown) ?? "-", indexes.isEmpty ? "-" : indexes.map(\.text).joined(separator: ", "),
+            ]
+            return sizes + streamed + rest
+        }
+    }
+
+    private struct Listing: Encodable {
+        var tables: [Row] = []
+        /// Absent if there are none.
+        var streamsOfDeletedTables: [StreamReport]?
+
+        init(through links: MemberLinks) async throws {
+            let all = try await StreamReport.all(through: links)
+            var streams = Dictionary(grouping: all, by: \.table)
+            for table in try await TableClient(links).tables() {
+                guard let definition = try await table.definition() else { continue }
+                tables.append(Row(table.name, definition, streams: streams.removeValue(forKey: table.name)))
+            }
+            if !streams.isEmpty { streamsOfDeletedTables = all.filter { streams[$0.table] != nil } }
+        }
+
+        func text(for screen: Screen) -> String {
+            let deleted: String =
+                streamsOfDeletedTables.map {
+                    "The streams of deleted tables have \($0.sizeCells[1]): see toystore streams.\n"
+                } ?? ""
+            guard !tables.isEmpty else { return "there are no tables\n" + deleted }
+            let hasStreams = tables.contains { $0.streams != nil }
+            let sizes: [String] = ["ITEMS", "SIZE", "RECEIPTS"] + (hasStreams ? ["RECORDS", "STREAMS", "OUTBOX"] : [])
+            var table = Table(columns: [.left, .left] + Array(repeating: .right, count: sizes.count) + [.left, .left])
+            table.add(
+                header: ["NAME", "KEYS"] + sizes + ["TTL", "INDEXES"],
+                optional: ["RECEIPTS", "RECORDS", "OUTBOX", "TTL", "KEYS"])
+            for row in tables { table.add(row.cells(withStreams: hasStreams)) }
+            let notes: [String] = tables.filter(\.restoreIsIncomplete).map {
+                "the restore of \($0.name) is incomplete\n"
+            }
+            return table.text(for: screen) + UsageReport.line(forShards: tables[0].shards) + deleted + notes.joined()
         }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        let rows: [Row] = try await cluster.withMembers(on: console, to: "list the tables") { links in
-            var rows: [Row] = []
-            for table in try await TableClient(links).tables() {
-                if let definition = try await table.definition() { rows.append(Row(table.name, definition)) }
-            }
-            return rows
+        let listing: Listing = try await cluster.withMembers(on: console, to: "list the tables") {
+            try await Listing(through: $0)
         }
-        guard !cluster.json else { return try console.write(["tables": rows].json) }
-        guard !rows.isEmpty else { return try console.write("there are no tables\n") }
-        var table: Table = Table(columns: [.left, .left, .right, .right, .right, .left, .left])
-        table.add(
-            header: ["NAME", "KEYS", "ITEMS", "SIZE", "RECEIPTS", "TTL", "INDEXES"],
-            optional: ["RECEIPTS", "TTL", "KEYS"])
-        for row in rows { table.add(row.cells) }
-        let notes: [String] = rows.filter(\.restoreIsIncomplete).map { "the restore of \($0.name) is incomplete\n" }
-        let shards = UsageReport.line(forShards: rows[0].shards)
-        try console.write(table.text(for: console.screen) + shards + notes.joined())
+        try console.write(cluster.json ? listing.json : listing.text(for: console.screen))
     }
 }
