@@ -330,7 +330,7 @@ let package = Package(
                 "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
                 "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
                 "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
-                "tables.js", "items.js", "attributes.js",
+                "tables.js", "items.js", "records.js", "attributes.js",
                 "databases.js", "collections.js", "elements.js", "entries.js", "atomic.js", "usage.js",
             ].map { "Page/\($0)" }),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),

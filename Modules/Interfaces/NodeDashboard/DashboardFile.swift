@@ -43,6 +43,7 @@ public struct DashboardFile: Hashable, Sendable {
         script("changes", PackageResources.changes_js),
         script("tables", PackageResources.tables_js),
         script("items", PackageResources.items_js),
+        script("records", PackageResources.records_js),
         script("attributes", PackageResources.attributes_js),
         script("databases", PackageResources.databases_js),
         script("collections", PackageResources.collections_js),

@@ -4,6 +4,7 @@ import json
 from urllib.request import Request, urlopen
 
 from browser import expect
+from playwright.sync_api import Page
 
 MARKUP = "<img src=x onerror=alert(1)>"
 ALL_TYPES = {
@@ -17,8 +18,10 @@ ALL_TYPES = {
 
 
 def call(page, operation, **parameters):
-    headers = {"X-Amz-Target": f"DynamoDB_20120810.{operation}"}
-    urlopen(Request(page.url.partition("#")[0], json.dumps(parameters).encode(), headers), timeout=60).close()
+    service = "DynamoDBStreams" if "StreamArn" in parameters else "DynamoDB"
+    headers = {"X-Amz-Target": f"{service}_20120810.{operation}"}
+    with urlopen(Request(page.url.partition("#")[0], json.dumps(parameters).encode(), headers), timeout=60) as reply:
+        return json.load(reply)
 
 
 def schema(*names):
@@ -119,6 +122,51 @@ def a_table_and_an_index_are_queried(page):
     expect(column(page, 2)).to_have_text(['"bob"'])
 
 
+def a_select_has_pages_and_nothing_else_is_run(page: Page) -> None:
+    def run(statement: str) -> None:
+        page.get_by_label("PartiQL").fill(statement)
+        page.keyboard.press("Enter")
+
+    outcome = page.locator("#items-outcome")
+    delete = """DELETE FROM orders WHERE customer = 'ann' AND "number" = 1"""
+    for statement, error in ((f"/* SELECT */ {delete}", "only reads"), (f"SELECT * FROM orders; {delete}", "23")):
+        run(statement)
+        expect(page.locator("#items-outcome.bad")).to_contain_text(error)
+    run(' select "number" from orders')
+    expect(outcome).to_have_text("Select, page 1: 50 items, and more may follow.")
+    expect(page.locator("#items thead th")).to_have_text(["number"])
+    first = column(page, 1).all_inner_texts()
+    press(page, "Next page")
+    expect(outcome).to_have_text("Select, page 2: 10 items, and no more.")
+    assert sorted(map(int, first + column(page, 1).all_inner_texts())) == list(range(60))
+
+
+def the_latest_changes_are_read_from_the_end_of_the_stream(page: Page) -> None:
+    expect(page.locator("#records-card")).to_be_hidden()
+    stream = {"StreamEnabled": True, "StreamViewType": "NEW_AND_OLD_IMAGES"}
+    call(page, "UpdateTable", TableName="orders", StreamSpecification=stream)
+    press(page, "Refresh")
+    expect(page.locator("#records-outcome")).to_have_text("No records.")
+    item = {"customer": {"S": "ann"}, "number": {"N": "1"}, "padding": {"S": "x" * 200}}
+    notes = [*map(str, range(99)), MARKUP]
+    for note in notes:
+        call(page, "PutItem", TableName="orders", Item=item | {"note": {"S": note}})
+    # An iterator at LATEST waits until the stream has all earlier writes.
+    arn = call(page, "DescribeTable", TableName="orders")["Table"]["LatestStreamArn"]
+    shard = call(page, "DescribeStream", StreamArn=arn)["StreamDescription"]["Shards"][0]["ShardId"]
+    call(page, "GetShardIterator", StreamArn=arn, ShardId=shard, ShardIteratorType="LATEST")
+    replies = []
+    page.on("response", lambda reply: "ShardIterator" in (reply.request.post_data or "") and replies.append(reply))
+    press(page, "Read again")
+    expect(page.locator("#records-outcome")).to_have_text("20 of 100 records.")
+    expect(page.locator("#records [data-label=After]")).to_have_text([f'{{note: "{each}"}}' for each in notes[:79:-1]])
+    assert 20 <= sum(len(reply.json().get("Records", [])) for reply in replies) < 50
+    page.locator("#records").get_by_role("button", name=MARKUP).click()
+    expect(page.get_by_role("dialog")).to_contain_text("x" * 200)
+    expect(page.locator("main img")).to_have_count(0)
+    press(page, "Close")
+
+
 def all_types_are_readable_and_markup_stays_text(page):
     item = {MARKUP: {"S": MARKUP}} | {name: value for name, (value, _) in ALL_TYPES.items()}
     for each in (item, {MARKUP: {"S": "long " * 100}}):
@@ -154,6 +202,7 @@ def the_overview_leads_to_a_table_and_its_time_to_live(page):
     call(page, "UpdateTimeToLive", TableName="orders", TimeToLiveSpecification=expiry)
     page.get_by_role("link", name="Overview").click()
     expect(page.locator("#usage tr", has_text="Table orders")).to_contain_text("60 items")
+    expect(page.locator("#usage tr", has_text="Table orders")).to_contain_text("100 records")
     expect(page.locator("#usage")).to_contain_text("Atomic database")
     expect(page.locator("#usage")).not_to_contain_text("absent")
     page.get_by_role("link", name="Table orders").click()
@@ -166,6 +215,8 @@ CHECKS = (
     the_progress_of_an_index_is_followed,
     a_scan_has_pages,
     a_table_and_an_index_are_queried,
+    a_select_has_pages_and_nothing_else_is_run,
+    the_latest_changes_are_read_from_the_end_of_the_stream,
     all_types_are_readable_and_markup_stays_text,
     items_fit_a_phone,
     a_missing_table_is_named,

@@ -43,7 +43,7 @@ export const loginNeeded = refusal.promise;
 const authorization = (bearer) => (bearer ? { Authorization: `Bearer ${bearer}` } : {});
 
 /** Turns an error of DynamoDB's interface into a problem. */
-function tableProblem({ __type: type, message }) {
+function tableProblem({ __type: type, Message, message = Message }) {
   const needsLogin = /#(MissingAuthenticationToken|UnrecognizedClient|ExpiredToken)Exception$/.test(type);
   const kind = needsLogin ? "unauthorized" : type.endsWith("#AccessDeniedException") ? "denied" : "table";
   return { type: `urn:toystore:${kind}`, detail: message.replace(/\.$/, "") };
@@ -93,6 +93,9 @@ export const checkAccess = () => request("POST", "v1/kv:batch", []);
 /** Calls an operation of DynamoDB's interface that only reads. */
 export const readTables = (operation, parameters, signal) =>
   request("POST", "./", parameters, signal, { target: `DynamoDB_20120810.${operation}` });
+
+export const readStreams = (operation, parameters, signal) =>
+  request("POST", "./", parameters, signal, { target: `DynamoDBStreams_20120810.${operation}` });
 
 // Keys and values are arrays of bytes.
 

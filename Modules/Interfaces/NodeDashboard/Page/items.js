@@ -1,5 +1,5 @@
 // @ts-check
-// Scans or queries a table or an index, and shows its items a page at a time.
+// Scans or queries a table or an index, or runs a SELECT, and shows the items a page at a time.
 
 import * as api from "./api.js";
 import { attributeName, attributeValue, indexesOf, keysOf } from "./attributes.js";
@@ -8,20 +8,23 @@ import * as format from "./format.js";
 
 const pageLength = 50;
 const columnLimit = 12;
-const cellLength = 48;
+export const cellLength = 48;
 
 const fields = fieldsOf("query");
+const { statement } = fieldsOf("select");
 const outcome = byId("items-outcome");
 
 /** The description of the open table, and the key attributes of what is read. */
 let open = null;
 let keys = [];
-/** The `operation` and its `parameters`, the keys at which this page and the earlier ones start, and the `answer`. */
+/** The `operation` and its `parameters`, where this page and the earlier ones start, and the `answer`. */
 let page = null;
 let loading = null;
 
 export function setUpItems() {
   onSubmit(byId("query"), () => load({ operation: "Query", parameters: conditions(), starts: [] }));
+  onSubmit(byId("select"), () =>
+    load({ operation: "Select", parameters: { Statement: statement.value }, starts: [] }));
   byId("scan").addEventListener("click", scan);
   fields.source.addEventListener("change", chooseSource);
   byId("conditions").addEventListener("change", showOperands);
@@ -31,12 +34,15 @@ export function setUpItems() {
     load({ ...page, starts });
   };
   byId("earlier-items").addEventListener("click", () => turn(page.starts.slice(0, -1)));
-  byId("later-items").addEventListener("click", () => turn([...page.starts, page.answer.LastEvaluatedKey]));
+  byId("later-items").addEventListener("click", () => turn([...page.starts, nextStart()]));
   byId("items").addEventListener("click", ({ target }) => {
-    if (!(target instanceof HTMLButtonElement)) return;
-    render(byId("item-text"), attributeValue({ M: page.answer.Items[target.value] }, ""));
-    byId("tables-view").querySelector("dialog").showModal();
+    if (target instanceof HTMLButtonElement) enlargeItem(page.answer.Items[target.value]);
   });
+}
+
+export function enlargeItem(item) {
+  render(byId("item-text"), attributeValue({ M: item }, ""));
+  byId("tables-view").querySelector("dialog").showModal();
 }
 
 /** Opens a table, or none. A newer description of the open one leaves the query as it is. */
@@ -52,10 +58,13 @@ export function showItemsOf(description) {
   render(fields.source, html("option", { value: "" }, "Table"), indexesOf(open).map(option));
   const isSame = earlier?.TableId === open.TableId && (!source || indexNamed(source));
   fields.source.value = isSame ? source : "";
-  if (!isSame) chooseSource();
+  if (isSame) return;
+  statement.value = `SELECT * FROM "${open.TableName}"`;
+  chooseSource();
 }
 
 const indexNamed = (name) => indexesOf(open).find(({ IndexName }) => IndexName === name);
+const nextStart = () => page.answer.NextToken ?? page.answer.LastEvaluatedKey;
 const scan = () => load({ operation: "Scan", parameters: {}, starts: [] });
 
 function chooseSource() {
@@ -110,6 +119,18 @@ function conditions() {
   };
 }
 
+function read(operation, parameters, start, signal) {
+  if (operation !== "Select") {
+    return api.readTables(operation, {
+      ...parameters, TableName: open.TableName, IndexName: fields.source.value || undefined, Limit: pageLength,
+      ExclusiveStartKey: start,
+    }, signal);
+  }
+  // A call has one statement, whose first word decides whether it writes.
+  if (!/^\s*select\b/i.test(parameters.Statement)) throw new Error("This page only reads: begin with SELECT.");
+  return api.readTables("ExecuteStatement", { ...parameters, Limit: pageLength, NextToken: start }, signal);
+}
+
 async function load({ operation, parameters, starts }) {
   loading?.abort();
   const { signal } = (loading = new AbortController());
@@ -117,10 +138,7 @@ async function load({ operation, parameters, starts }) {
   byId("earlier-items").hidden = byId("later-items").hidden = true;
   report(outcome, "Reading…", "neutral");
   try {
-    const answer = await api.readTables(operation, {
-      ...parameters, TableName: open.TableName, IndexName: fields.source.value || undefined, Limit: pageLength,
-      ExclusiveStartKey: starts.at(-1),
-    }, signal);
+    const answer = await read(operation, parameters, starts.at(-1), signal);
     if (signal.aborted) return;
     page = { operation, parameters, starts, answer };
     draw();
@@ -130,14 +148,15 @@ async function load({ operation, parameters, starts }) {
 }
 
 function draw() {
-  const { Items: items, LastEvaluatedKey: next } = page.answer;
-  const keyNames = [...keys, ...keysOf(open)].map(({ name }) => name);
-  const names = [...new Set([...keyNames, ...items.flatMap(Object.keys)])];
+  const [items, next] = [page.answer.Items, nextStart()];
+  const found = items.flatMap(Object.keys);
+  const keyNames = [...keys, ...keysOf(open)].map(({ name }) => name).filter((name) => found.includes(name));
+  const names = [...new Set([...keyNames, ...found])];
   const columns = names.slice(0, columnLimit).map((name, place) => ({
     title: format.shortened(attributeName(name), cellLength),
     cell(item) {
       const text = Object.hasOwn(item, name) && format.shortened(attributeValue(item[name]), cellLength);
-      return place > 0 ? text : html("button", { type: "button", value: items.indexOf(item) }, text);
+      return place > 0 ? text : html("button", { type: "button", value: items.indexOf(item) }, text || "–");
     },
   }));
   render(byId("items"), items.length > 0 && table(columns, items));

@@ -6,6 +6,7 @@ import { indexesOf, keysOf } from "./attributes.js";
 import { badge, byId, html, render, report, table } from "./dom.js";
 import * as format from "./format.js";
 import { setUpItems, showItemsOf } from "./items.js";
+import { setUpRecords, showRecordsOf } from "./records.js";
 
 /** A page is short, because the size of each table takes a request to every shard. */
 const pageLength = 20;
@@ -32,10 +33,12 @@ const columns = [
 
 export function setUpTables() {
   setUpItems();
+  setUpRecords();
   byId("refresh-tables").addEventListener("click", load);
   addEventListener("hashchange", () => {
     render(byId("table-list"));
     showItemsOf(null);
+    showRecordsOf(null);
     load();
   });
   load();
@@ -83,6 +86,7 @@ async function load() {
     Object.assign(byId("more-tables"), { hidden: !last, href: `#tables?after=${last}` });
     const absence = `There are no ${after ? "further " : ""}tables${api.token() ? " that your token may use" : ""}.`;
     report(outcome, rows.length > 0 ? "" : absence, "neutral");
+    if (name) showRecordsOf(rows[0]);
     await follow(rows, Boolean(name), signal);
   } catch (error) {
     if (!signal.aborted) report(outcome, error.message, "bad");

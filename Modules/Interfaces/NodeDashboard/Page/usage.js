@@ -17,12 +17,20 @@ const columns = [
   figure("Size, estimated", (row) => format.bytes(row.bytes)),
 ];
 
+const streamColumns = [
+  figure("Streams", ({ streamRecords: records, streamBytes: bytes }) =>
+    (records >= 0 ? `${format.count(records, "record")}, ${format.bytes(bytes)}` : "–")),
+  figure("Outboxes", (row) => format.bytes(row.outboxBytes)),
+];
+
 export function renderUsage({ status: { usage = [] } }) {
   byId("usage-card").hidden = usage.length === 0;
-  render(byId("usage"), table(columns, usage));
+  const hasStreams = usage.some((row) => row.streamBytes >= 0 || row.outboxBytes >= 0);
+  render(byId("usage"), table(hasStreams ? [...columns, ...streamColumns] : columns, usage));
 }
 
-function link({ kind, name }) {
+function link({ kind, name, deleted }) {
+  if (deleted) return `Deleted table ${format.shortened(name, 40)}`;
   return kind === "table"
     ? html("a", { href: `#tables/${name}`, title: name }, `Table ${format.shortened(name, 40)}`)
     : html("a", { href: `#keys?db=atomic-${name}` }, `Atomic database ${name}`);
