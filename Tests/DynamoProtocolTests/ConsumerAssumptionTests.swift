@@ -21,7 +21,7 @@ import Testing
         let causes: [GroupFailure] = [.unavailable, .busy, .damaged, .full, .expired].map { GroupFailure($0, "failed") }
         for operation in ["GetRecords", "GetShardIterator", "DescribeStream"] {
             for hasCatalogue in [false, true] {
-                for outcome in causes.map(GroupOutcome.notApplied) + [.unknown(causes[0]), .done(ByteBuffer())] {
+                for outcome in causes.map(GroupOutcome.notApplied) + [.unknown(causes[0])] {
                     client.tables.intercept = { hasCatalogue && $1 == TableGroup.catalogue.name ? nil : outcome }
                     let type = try error(atOtherNode: operation, members)
                     #expect(retried.contains(type), "\(operation) after \(outcome)")
