@@ -25,6 +25,7 @@ prints '^things .* 1\.9 MiB +- +score$' "$toystore" tables
 prints '^toystore_table_invocation_collisions_total [1-9]' curl -s "$(url 2)/metrics"
 prints '^toystore_table_requests_total\{operation="GetRecords",result="ok"\} [1-9]' curl -s "$(url 2)/metrics"
 says n2 'collision of invocation IDs.*things' 10
+succeeds "$venv/bin/python" "$root/Tests/BlackBox/tables/statements.py" "$(url 1)" "$(url 2)" "$(url 3)"
 
 succeeds clients show
 mv out before

@@ -52,7 +52,6 @@ import Testing
                 "BillingMode:'PROVISIONED',\(units),GlobalSecondaryIndexes:[\(index)]": "for index",
                 "ResourcePolicy:''": "grants", "VectorIndexes:[]": "vector",
             ], after: Client.table(definesG: true) + ",TableName:'other',")
-        client.refuses("ExecuteStatement", ["": "PartiQL"], as: "UnknownOperation")
         client.expect("UpdateTable", "StreamSpecification:{StreamEnabled:false},SSESpecification:{Enabled:false}", "…")
     }
 

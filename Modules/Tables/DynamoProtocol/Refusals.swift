@@ -8,7 +8,7 @@ enum Refusals {
 
     /// The reasons, by parts of the names of operations.
     private static let operations: KeyValuePairs<String, String> = [
-        "Execute": "use the operations for items in place of PartiQL", "Kinesis": "it needs Amazon Kinesis",
+        "Kinesis": "it needs Amazon Kinesis",
         "Export": "use toystore export", "Import": "use toystore import", "Bulk": "use BatchWriteItem",
         "GlobalTable": regions, "Replica": regions, "ResourcePolicy": policies, "Vectors": vectors,
         "ContributorInsights": "it needs Amazon CloudWatch",

@@ -235,7 +235,7 @@ def bad_input_has_no_effect():
         ("", "PutItem", start + b', "text": {"S": "\xff"}}}'),
         ("", "PutItem", start + b', "deep": ' + b'{"L": [' * 20_000 + b"]}" * 20_000 + b"}}"),
         ("UnknownOperation", "CreateBackup", {"TableName": "things", "BackupName": "without-archive"}),
-        ("UnknownOperation", "ExecuteStatement", {"Statement": "INSERT INTO things VALUE {'id': 'bad'}"}),
+        ("Validation", "ExecuteStatement", {"Statement": "INSERT INTO things VALUE {'id': 'bad'} and more"}),
     ):
         status, reply = post(NODES[1], operation, body)
         assert status == 400 and reply["__type"].endswith(f"{kind}Exception"), (str(body)[:200], status, reply)
