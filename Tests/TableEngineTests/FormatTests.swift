@@ -88,7 +88,7 @@ import Testing
         try shop.draft(.findSource(table: "u"))
         let groups = shop.tables.groups
         shop.tables.wait(.seconds(5))
-        #expect(Set(shop.steps).count == 18)
+        #expect(Set(shop.steps).count == 19)
         for (program, name) in shop.programs {
             for place in 0..<program.readableBytes {
                 shop.tables.groups = [:]

@@ -39,8 +39,8 @@ final class Shop {
     /// Steps of these kinds do not run, and their outcome is unknown.
     var failing: [StepKind] = []
 
-    init(key: KeySchema = Shop.key, shards: Int = 64, secondSetting: Int? = nil) {
-        var limits = TableLimits()
+    init(key: KeySchema = Shop.key, shards: Int = 64, secondSetting: Int? = nil, limits: TableLimits = TableLimits()) {
+        var limits = limits
         limits.shardCount = shards
         tables = IdealTables(limits: limits, secondShardCount: secondSetting)
         create(key: key)
