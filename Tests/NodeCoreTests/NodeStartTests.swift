@@ -237,6 +237,12 @@ struct NodeStartTests {
         let renamed = try #require(RestartChanges(from: members[0], in: membership, configuration: ring))
         #expect("\(renamed)" == "name \"n1\" is now \"other\"; no partition moves")
 
+        membership = Membership(members)
+        let declared = Capabilities.encryptedDisks.announcement(by: members[0].softwareVersion)
+        membership.amend(members[0].id) { $0.softwareVersion = declared }
+        let encrypted = try #require(RestartChanges(from: members[0], in: membership, configuration: ring))
+        #expect("\(encrypted)" == "disks-are-encrypted false is now true; no partition moves")
+
         var directed = members[0]
         directed.directive = try #require(directed.directive.with(weight: 50))
         membership = Membership([directed] + members.dropFirst())

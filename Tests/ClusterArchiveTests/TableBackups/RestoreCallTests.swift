@@ -2,6 +2,7 @@ import Causality
 import DynamoProtocol
 import Foundation
 import GroupSnapshots
+import Ring
 import RowGroups
 import StateMachines
 import TableEngine
@@ -76,6 +77,20 @@ import Testing
         client.expect("DeleteTable", on: "copy", has: "DELETING")
         client.expect(toTime, "\(names),'GlobalSecondaryIndexOverride':[\(index)]", has: "'IndexStatus':'ACTIVE'")
         client.expect("Scan", "'IndexName':'values'", on: "copy", has: "'Count':3")
+    }
+
+    @Test func `a restore inherits encryption on any disks unless it is overridden, and a backup claims none`() throws {
+        let declared = Capabilities([.own, .encryptedDisks]).announcement(by: Release.version)
+        let disks = ClusterDisks(of: try IdealStandby(version: declared).ring.members)
+        client.origin.disks = { disks }
+        client.expect("UpdateTable", "'SSESpecification':{'KMSMasterKeyId':'first'}", has: "'Status':'ENABLED'")
+        client.expect("DescribeBackup", client.backUp(), has: "SourceTableDetails", lacks: "SSEDescription")
+        let override = names + ",'SSESpecificationOverride':"
+        client.expect(toTime, override + "{'KMSMasterKeyId':'second'}", has: "'ENABLED','KMSMasterKeyArn':'second'")
+        client.origin.disks = { .undeclared }
+        client.expect(toTime, names + ",'TargetTableName':'kept'", has: "'DISABLED','KMSMasterKeyArn':'first'")
+        client.expect(
+            toTime, override + "{'Enabled':false},'TargetTableName':'plain'", has: "ACTIVE", lacks: "SSEDescription")
     }
 
     @Test func `a placeholder keeps its name and its backup, takes no items, and is not archived`() throws {
