@@ -18,7 +18,9 @@ import Testing
     }
 
     @Test func `what cannot exist is not found`() {
-        client.refuses("GetResourcePolicy", ["ResourceArn:'\(tables)/books'": "grants"], as: "PolicyNotFound")
+        client.refuses(
+            "GetResourcePolicy", ["'": "grants", "/stream/2027-01-02T03:04:05.678'": "grants"],
+            after: "ResourceArn:'\(tables)/books", as: "PolicyNotFound")
         client.refuses("DescribeExport", ["ExportArn:'\(tables)/books/export/1'": "export/1"], as: "ExportNotFound")
         client.refuses("DescribeImport", ["ImportArn:'\(tables)/books/import/1'": "import/1"], as: "ImportNotFound")
         for operation in ["DescribeGlobalTable", "DescribeGlobalTableSettings"] {
@@ -40,7 +42,7 @@ import Testing
 
     @Test(arguments: [
         ("PutResourcePolicy", "grants"), ("DeleteResourcePolicy", "grants"), ("CreateGlobalTable", "regions"),
-        ("UpdateContributorInsights", "CloudWatch"), ("EnableKinesisStreamingDestination", "Destination: "),
+        ("UpdateContributorInsights", "CloudWatch"), ("EnableKinesisStreamingDestination", "Amazon Kinesis"),
         ("ExportTableToPointInTime", "toystore export"), ("ImportTable", "toystore import"),
     ])
     func `a request to use such a feature is refused with the reason`(operation: String, reason: String) {

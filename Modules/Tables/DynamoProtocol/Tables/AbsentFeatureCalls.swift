@@ -65,7 +65,13 @@ enum AbsentFeatureCalls {
     }
 
     static func getPolicy(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
-        let name = try given.required("ResourceArn").tableName(needsARN: true)
+        let resource = try given.required("ResourceArn")
+        let name: String
+        if let stream = try? StreamARN(resource) {
+            name = stream.name.table
+        } else {
+            name = try resource.tableName(needsARN: true)
+        }
         return Translation(describing: name) { _, _, _ in
             throw DynamoReply(
                 error: "PolicyNotFoundException", "\(name) has no resource policy: Toystore uses tokens with grants")
