@@ -19,7 +19,7 @@ extension FuzzTarget {
         "frames": frames, "messages": messages, "datagrams": datagrams, "redis": redis, "redis-values": redisValues,
         "http": http, "http-bodies": httpBodies, "contexts": contexts, "cursors": cursors, "records": records,
         "manifests": manifests, "segments": segments, "backups": backups, "imports": imports, "access": access,
-        "expressions": expressions, "dynamodb": dynamoDB, "items": items, "steps": tableSteps,
+        "expressions": expressions, "dynamodb": dynamoDB, "items": items, "steps": tableSteps, "partiql": partiQL,
         "queries": queries, "groups": groups, "databases": databases, "rdb": rdb, "archives": archives, "s3": s3,
     ]
 
