@@ -51,7 +51,7 @@ package struct StreamIterator: Equatable, Sendable {
     /// The position after which it reads; `nil` for the oldest record.
     package let position: UInt64?
     /// When it was issued, or 0 if that is not known.
-    let time: UInt64
+    package let time: UInt64
 }
 
 package struct StreamRecord: Equatable, Sendable {
