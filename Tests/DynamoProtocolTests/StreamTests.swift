@@ -173,6 +173,7 @@ import Testing
         client.refuses(
             "GetShardIterator",
             [
+                "'AT_TIMESTAMP',Timestamp:1800000060": "future",
                 "'FIRST'": "enum value set", "'AT_SEQUENCE_NUMBER'": "needs a SequenceNumber",
                 "'AT_TIMESTAMP'": "needs a Timestamp", "'LATEST',SequenceNumber:'1'": "cannot have",
                 atNumber("1"): "21",

@@ -73,6 +73,11 @@ enum StreamCalls {
         }
         return translate(.seek(arn.name, start), of: arn.name) { answer, json in
             guard case .iterator(let place) = answer else { throw Translation.mismatch }
+            // The iterator would read records from before that time. A client's clock may be a second ahead.
+            if case .time(let time) = start, place.time > 0, time > place.time &+ 1000 {
+                throw TableError.validation(
+                    "Invalid Timestamp: it is in the future. LATEST reads the records from now on")
+            }
             json.write("ShardIterator", ShardIterator(place, in: arn.name).text)
         }
     }
