@@ -47,6 +47,10 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether the nodes keep an archive, which implies --tables true: true or false.")
     var archive: Bool = false
 
+    @Option(
+        help: "Whether the tables have streams: true, which implies --tables true, or false. (default: by the seed)")
+    var streams: Bool?
+
     @Option(help: "Whether drills follow in which full nodes expire values early: true or false.")
     var cache: Bool = false
 
@@ -82,9 +86,10 @@ struct WorldArguments: ParsableArguments {
         options.nodes = nodes
         options.isReaping = reaping
         options.isListing = listing
-        options.isAtomic = atomic || groups || tables || archive
-        options.hasGroups = groups || tables || archive
-        options.hasTables = tables || archive
+        options.hasTables = tables || archive || streams == true
+        options.hasGroups = groups || options.hasTables
+        options.isAtomic = atomic || options.hasGroups
+        options.hasStreams = streams
         options.hasArchive = archive
         options.hasCache = cache
         options.hasFeeds = feeds

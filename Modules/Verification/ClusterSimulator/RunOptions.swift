@@ -1,4 +1,5 @@
 import Histories
+import StateMachines
 
 /// The options of a run: the seed, and what is not drawn from the seed.
 public struct RunOptions: Sendable {
@@ -26,6 +27,8 @@ public struct RunOptions: Sendable {
     package var hasTables: Bool = false
     /// Whether the nodes keep an archive. It counts only with ``hasTables``.
     package var hasArchive: Bool = false
+    /// Whether the tables have streams. By default, they have with three of four seeds.
+    package var hasStreams: Bool?
     /// Whether the run ends with the drills for early expiry. It counts only together with ``isReaping``.
     package var hasCache: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
@@ -39,6 +42,11 @@ public struct RunOptions: Sendable {
     /// Creates the default options for a seed.
     public init(seed: UInt64) {
         self.seed = seed
+    }
+
+    var usesStreams: Bool {
+        var generator = SeededGenerator(seed: seed ^ 0x5_74ea)
+        return hasTables && (hasStreams ?? generator.chance(3, in: 4))
     }
 
     /// The command that repeats the run. It cannot express fewer than three ``nodes``, or ``faults`` that are
@@ -71,6 +79,9 @@ public struct RunOptions: Sendable {
         }
         if hasArchive {
             command += " --archive true"
+        }
+        if let hasStreams {
+            command += " --streams \(hasStreams)"
         }
         if hasCache {
             command += " --cache true"

@@ -292,6 +292,7 @@ public final class Simulation {
     private func runDrills() -> (name: String, violation: Violation)? {
         guard options.isReaping else { return nil }
         let (seed, tracer, isDrawn) = (options.seed, options.tracer, !options.areFaultsFixed)
+        let hasStreams = options.usesStreams
         let drills: [(name: String, isDue: Bool, run: () -> Violation?)] = [
             (
                 "damage", injector.options[.rot] > 0 || injector.options[.unreadable] > 0,
@@ -302,9 +303,9 @@ public final class Simulation {
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),
             ("the last disk", groups != nil, { LastDiskDrill(seed: seed).run() }),
-            ("tables", tables != nil, { TableDrill(seed: seed).run() }),
-            ("lost pages", tables != nil, { LossDrill(seed: seed).run() }),
-            ("full disks", tables != nil, { DrainDrill(filling: .disks, seed: seed).run() }),
+            ("tables", tables != nil, { TableDrill(hasStreams: hasStreams, seed: seed).run() }),
+            ("lost pages", tables != nil, { LossDrill(hasStream: hasStreams && seed % 3 == 0, seed: seed).run() }),
+            ("full disks", tables != nil, { DrainDrill(filling: .disks, hasStream: hasStreams, seed: seed).run() }),
             ("full memory", tables != nil, { DrainDrill(filling: .memory, seed: seed).run() }),
             ("the standby", tables != nil, { StandbyDrill.run(seed: seed, tracer: tracer) }),
             ("races of early expiry", options.hasCache, { CacheScript(seed: seed).run() }),

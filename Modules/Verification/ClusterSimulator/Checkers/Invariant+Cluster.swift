@@ -15,7 +15,7 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume, .sickMembersArePassedOver,
-        ] + ofGroups + ofTables + ofArchives + ofCaches
+        ] + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
@@ -27,6 +27,10 @@ extension Invariant {
         .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
         .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
         .standbysHaveOnePoint, .expiryAwaitsPromotion, .standbysTakeOver, .rolesReachAll,
+    ]
+    static let ofStreams: [Invariant] = [
+        .streamsReplayTables, .changesAreRecordedOnce, .streamsHaveOneOrder, .gapsAreTold, .streamsLast,
+        .streamsAreBounded, .streamsLeaveNothing,
     ]
     static let ofArchives: [Invariant] = [
         .pointsAreOfOneInstant, .pointsHaveTheKeys, .archivesVerify, .windowIsKept, .archiveStatusIsTrue,
@@ -202,6 +206,20 @@ extension Invariant {
         "firstTableFixesShards", "all tables and nodes use the number of shards of the first table or draft")
     package static let tablesLeaveNothing: Invariant = Invariant(
         "tablesLeaveNothing", "in the end there is no intent, record, receipt, expired item or row of a dropped table")
+    package static let streamsReplayTables: Invariant = Invariant(
+        "streamsReplayTables", "each old image is the new image before it, and the records give their table")
+    package static let changesAreRecordedOnce: Invariant = Invariant(
+        "changesAreRecordedOnce", "an enabled stream has one record for each change, and no other")
+    package static let streamsHaveOneOrder: Invariant = Invariant(
+        "streamsHaveOneOrder", "all readers see the same records, with rising positions and times, and one end")
+    package static let gapsAreTold: Invariant = Invariant(
+        "gapsAreTold", "a reader of a stream is told exactly if its next record is gone")
+    package static let streamsLast: Invariant = Invariant(
+        "streamsLast", "no stream ends or is replaced, and no record goes, without a cause")
+    package static let streamsAreBounded: Invariant = Invariant(
+        "streamsAreBounded", "a full outbox throttles writes, and a log does not grow on full disks")
+    package static let streamsLeaveNothing: Invariant = Invariant(
+        "streamsLeaveNothing", "at rest the outboxes are empty, and in the end nothing is left of a closed stream")
     package static let jobsAreTakenOnce: Invariant = Invariant(
         "jobsAreTakenOnce", "a job of a queue or a set is never lost, and only one client takes it")
     package static let watchesHold: Invariant = Invariant(

@@ -9,6 +9,8 @@ import TableItems
 
 /// A database, and a shard or the catalogue, lose pages or their heads at all owners. An operator then clears the
 /// database, deletes one table, accepts the loss of the other, and restores the first.
+///
+/// If the other table has a stream, the loss hits a shard, or with an odd seed the log.
 struct LossDrill {
     private static let names: [ItemName] = (0..<24).map { ItemName(round: $0, place: 0) }
     private static let items: [Item] = names.map {
@@ -21,9 +23,13 @@ struct LossDrill {
     private let cluster: LossyCluster
     private let group: TableGroup
 
-    init(seed: UInt64) {
-        cluster = LossyCluster(seed: seed)
-        group = seed % 5 == 2 ? .catalogue : .shard(0)
+    init(hasStream: Bool = false, seed: UInt64) {
+        cluster = LossyCluster(logs: hasStream ? TableGroup.logs : [], seed: seed)
+        if hasStream {
+            group = seed % 2 == 1 ? StreamUser.log : .shard(0)
+        } else {
+            group = seed % 5 == 2 ? .catalogue : .shard(0)
+        }
     }
 
     /// Returns the first rule that is broken, if any.
@@ -32,11 +38,14 @@ struct LossDrill {
             try cluster.start()
             for name in [Self.deleted, Self.kept] { try restore(name) }
             for number in 0..<30 { _ = command("SET key\(number) \(String(repeating: "x", count: 40))") }
+            let user = StreamUser(table: Self.kept, ask: ask)
+            let stream = cluster.logs.isEmpty ? nil : try DamagedStream(of: user, in: cluster)
             cluster.run(for: 10)
             try cluster.loseRecords(of: [Self.database, group.name])
             try awaitReports()
             try clearDatabase()
             if group == .catalogue { try acceptLoss() } else { try keepWhatIsLeft() }
+            try stream?.check()
             for name in [Self.deleted, Self.kept] { try restore(name) }
             try check(Self.deleted, has: Self.items)
             try awaitHealth()
@@ -89,7 +98,7 @@ struct LossDrill {
 
     private func acceptLoss() throws(Violation) {
         // The catalogue is the last of the groups.
-        for own in cluster.nodes.limits.groups.reversed() {
+        for own in cluster.nodes.limits.groups.reversed() + cluster.logs {
             var cursor: ByteBuffer? = ByteBuffer()
             while let start = cursor.take() {
                 let answer = try complete(.recover(RecoveryRequest(group: own, work: .search(from: start, .all))))

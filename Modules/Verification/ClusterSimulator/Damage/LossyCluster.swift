@@ -8,18 +8,22 @@ import Ring
 import RowGroups
 import StateMachines
 import Storage
+import TableEngine
 import VirtualTime
 
 /// Three whole nodes with tables, databases and their upkeep, whose disks can all lose the same records.
 final class LossyCluster: TableCluster {
     let scripted: ScriptedCluster
+    /// The groups that streams may use.
+    let logs: [TableGroup]
     private(set) lazy var nodes: TableNodes = TableNodes(in: self, seed: generator.next())
     private(set) lazy var upkeep: UpkeepNodes = makeUpkeep()
     private var generator: SeededGenerator
     private var steps: [(() -> Void)?] = []
     private var calls: [((GroupOutcome) -> Void)?] = []
 
-    init(seed: UInt64) {
+    init(logs: [TableGroup], seed: UInt64) {
+        self.logs = logs
         generator = SeededGenerator(seed: seed)
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         // Comparisons and reaping have no part in this, and take most of the time.
@@ -103,7 +107,7 @@ final class LossyCluster: TableCluster {
 
     private func makeUpkeep() -> UpkeepNodes {
         var own = SeededGenerator(seed: generator.next())
-        return UpkeepNodes(of: nodes, using: &own)
+        return UpkeepNodes(of: nodes, and: logs.map(\.name), using: &own)
     }
 
     private func interpret(_ program: ByteBuffer, on rows: GroupRows, of group: ByteBuffer) throws(GroupFailure)

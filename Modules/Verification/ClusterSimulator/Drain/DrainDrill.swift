@@ -5,6 +5,7 @@ import Ring
 import RowGroups
 import StateMachines
 import Storage
+import TableEngine
 import VirtualDisk
 
 /// Fills the disks or the memory of all three members, or with an even seed of two. Then workers and deletes empty the
@@ -17,13 +18,14 @@ struct DrainDrill {
     private static let reserve: Int = 1 << 20
 
     private let resource: Resource
+    private let hasStream: Bool
     private let fullCount: Int
     private let cluster: ScriptedCluster
     private let groups: WorldGroups
     private let nodes: TableNodes
     private let upkeep: UpkeepNodes
 
-    init(filling resource: Resource, seed: UInt64) {
+    init(filling resource: Resource, hasStream: Bool = false, seed: UInt64) {
         var generator = SeededGenerator(seed: seed)
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         options.diskReserve = Self.reserve
@@ -32,11 +34,12 @@ struct DrainDrill {
         limits.pageBytes = 4 << 10
         limits.allowanceBytes = 4 << 10
         self.resource = resource
+        self.hasStream = hasStream
         fullCount = seed.isMultiple(of: 2) ? 2 : 3
         cluster = ScriptedCluster(options: options, seed: seed)
         groups = WorldGroups(in: cluster.world)
         nodes = TableNodes(in: groups, seed: generator.next())
-        upkeep = UpkeepNodes(of: nodes, using: &generator)
+        upkeep = UpkeepNodes(of: nodes, and: hasStream ? [StreamUser.log.name] : [], using: &generator)
         nodes.clockError.own = 0
         groups.host(nodes, within: limits)
         cluster.groups = groups
@@ -63,12 +66,13 @@ struct DrainDrill {
         let table = DrainedTable(in: cluster, of: nodes)
         try key.write(ScriptedKey.value)
         try queues.fill()
+        if hasStream { try table.user.enable() }
         try table.fill()
 
         takeRoom()
         try queues.produceUntilRefused()
         try queues.workOff()
-        try table.deleteItems()
+        if hasStream { try table.deleteItemsBesideStream() } else { try table.deleteItems() }
 
         if resource == .memory { setPressure(.exhausted) }
         try queues.keepResultsUntilRefused()

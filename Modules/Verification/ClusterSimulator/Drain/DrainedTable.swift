@@ -1,4 +1,5 @@
 import Histories
+import RowGroups
 import StateMachines
 import TableEngine
 import TableItems
@@ -15,6 +16,8 @@ struct DrainedTable {
         self.nodes = nodes
     }
 
+    var user: StreamUser { StreamUser(table: Self.name, ask: ask) }
+
     func fill() throws(Violation) {
         _ = try complete(
             TableAdministrator.edit(Self.name) { $0.schema.expiry = $0.schema.expiry ?? ExpirySchema(attribute: "t") })
@@ -24,6 +27,17 @@ struct DrainedTable {
     func deleteItems() throws(Violation) {
         for item in 0..<8 { try write(.delete, to: item..<item + 1) }
         try write(.delete, to: 8..<16)
+    }
+
+    /// Checks that the records of the deletes do not take the room that those have freed.
+    func deleteItemsBesideStream() throws(Violation) {
+        let before = try user.extent()
+        try deleteItems()
+        _ = try user.seek(.latest, in: user.stream())
+        let after = try user.extent()
+        guard after.end > before.end, after.byteCount <= before.byteCount else {
+            throw Violation(.streamsAreBounded, "deletes on full disks turn a log from \(before) into \(after)")
+        }
     }
 
     func expireAndDelete() throws(Violation) {
@@ -64,12 +78,17 @@ struct DrainedTable {
         throw Violation(.fullStoresDrain, "a minute is not enough until \(goal)")
     }
 
-    private func complete(_ request: TableRequest) throws(Violation) -> TableAnswer {
+    private func ask(_ request: TableRequest) -> TableOutcome {
         var outcome: TableOutcome?
         nodes.send(request) { outcome = $0 }
         cluster.run(for: 30_000) { outcome != nil }
+        return outcome ?? .failure(.unknown(GroupFailure(.unavailable, "no outcome")))
+    }
+
+    private func complete(_ request: TableRequest) throws(Violation) -> TableAnswer {
+        let outcome = ask(request)
         guard case .success(let answer) = outcome else {
-            throw Violation(.fullStoresDrain, "\(request) ends with \(String(describing: outcome))")
+            throw Violation(.fullStoresDrain, "\(request) ends with \(outcome)")
         }
         return answer
     }

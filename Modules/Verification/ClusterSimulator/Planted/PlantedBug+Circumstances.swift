@@ -169,6 +169,15 @@ extension PlantedBug {
         case .newerWriterLeavesFence: .lateFence
         case .laterTableChoosesShards, .nodeUsesOwnShardCount: .shardSettings
         case .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion: .loss
+        case .seriesLeavesOneNote: .streams
+        case .noteIsOnlyHandedOver, .notePrecedesCommit, .expiryLeavesNoNote, .unchangedItemLeavesNote,
+            .emptyOutboxBeginsAgain, .outboxHasNoBound, .appendIgnoresMark, .appendPassesGap, .trimPassesMark,
+            .upkeepLeavesNotes, .streamIsEnabledAtOnce, .enablingSkipsIntents, .latestSkipsIntents,
+            .latestSkipsOutboxes, .closingSkipsFence, .closingSkipsIntents, .closingSkipsOutboxes, .streamTimeGoesBack,
+            .trimmedRecordsAreSkipped:
+            .streamRaces
+        case .lossKeepsStream, .lostRecordsAreSkipped: .streamLoss
+        case .recordsKeepDiskFull: .drainedStream
         case .snapshotIsNotConfirmed, .groupIsConfirmedEarly, .absentHeadIsConfirmed, .liveRecordSettlesIntent,
             .snapshotIgnoresIntents, .pendingIntentIsSettled, .unchangedShardIsSkipped, .earlierIntentIsForgotten:
             .snapshots

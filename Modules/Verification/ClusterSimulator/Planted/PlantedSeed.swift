@@ -106,6 +106,9 @@ extension RunOptions {
             case "--archive":
                 guard let hasArchive = Bool(value) else { return nil }
                 self.hasArchive = hasArchive
+            case "--streams":
+                guard let hasStreams = Bool(value) else { return nil }
+                self.hasStreams = hasStreams
             case "--cache":
                 guard let hasCache = Bool(value) else { return nil }
                 self.hasCache = hasCache

@@ -116,6 +116,14 @@ package enum Script: String, CaseIterable, Sendable {
     case shardSettings
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
     case loss
+    /// The drill for tables, with streams and their readers (``StreamClients``).
+    case streams
+    /// A stream begins, is read and ends before each step of a write, and loses its fence or its log (``StreamScript``).
+    case streamRaces
+    /// A table with a stream loses pages of a shard, or of the log (``DamagedStream``).
+    case streamLoss
+    /// Deletes empty a table with a stream on full disks (``DrainDrill``).
+    case drainedStream
     /// Points fall between the steps of slow transactions (``ArchiveDrill``).
     case snapshots
     /// Two archivers meet the mishap that the seed chooses.
@@ -146,6 +154,10 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateFence: FenceScript().run()
         case .shardSettings: ShardingScript(seed: seed).run()
         case .loss: LossDrill(seed: seed).run()
+        case .streams: TableDrill(hasStreams: true, seed: seed).run()
+        case .streamRaces: StreamScript.run(seed: seed)
+        case .streamLoss: LossDrill(hasStream: true, seed: seed).run()
+        case .drainedStream: DrainDrill(filling: .disks, hasStream: true, seed: seed).run()
         case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
         case .archive: ArchiveDrill(seed: seed).run()
         case .gaps: GapScript(seed: seed).run()
@@ -223,7 +235,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
-        case .drainedDisks, .drainedMemory: break
+        case .drainedDisks, .drainedMemory, .drainedStream, .streams, .streamRaces, .streamLoss: break
         case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)

@@ -5,11 +5,13 @@ struct GroupMarks: Equatable, Sendable {
     var unknown: Int = 0
     /// The runs whose pages were compared with their heads.
     var audited: Int = 0
+    /// The records of streams that were judged.
+    var records: Int = 0
 
     mutating func merge(_ other: GroupMarks) {
         self = GroupMarks(
             done: done + other.done, notApplied: notApplied + other.notApplied, unknown: unknown + other.unknown,
-            audited: audited + other.audited)
+            audited: audited + other.audited, records: records + other.records)
     }
 
     /// A heading and a line for each count; nothing if there was no request.
@@ -18,6 +20,7 @@ struct GroupMarks: Equatable, Sendable {
         return [
             "groups: the outcomes that were judged, and the runs whose pages were counted", "  groupDone: \(done)",
             "  groupNotApplied: \(notApplied)", "  groupUnknown: \(unknown)", "  groupAudited: \(audited)",
+            "  streamRecords: \(records)",
         ]
     }
 }

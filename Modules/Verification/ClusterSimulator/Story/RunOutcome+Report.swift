@@ -22,6 +22,7 @@ extension RunOutcome {
         if let drawn { lines.append("drawn: \(drawn)") }
         lines.append("faults: \(faults.isEmpty ? "none" : faults)")
         lines.append("further checks: \(furtherChecks.isEmpty ? "none" : furtherChecks.joined(separator: ", "))")
+        if options.usesStreams { lines.append("streams: \(marks.groups.records) records were judged") }
         lines += exceptions
         return lines.joined(separator: "\n")
     }

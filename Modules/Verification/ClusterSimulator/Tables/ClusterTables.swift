@@ -15,12 +15,15 @@ final class ClusterTables {
         self.atomic = atomic
         groups = WorldGroups(in: world)
         users = GroupUsers(
-            in: groups, longestPause: 2 * FaultInjector.second, hasArchive: run.hasArchive, seed: run.seed)
+            in: groups, longestPause: 2 * FaultInjector.second, hasArchive: run.hasArchive, hasStreams: run.usesStreams,
+            seed: run.seed)
         groups.host(users.tables.nodes, within: users.limits)
     }
 
     var marks: GroupMarks {
-        GroupMarks(done: users.marks.done, unknown: users.marks.unknown, audited: isAudited ? 1 : 0)
+        GroupMarks(
+            done: users.marks.done, unknown: users.marks.unknown, audited: isAudited ? 1 : 0,
+            records: users.marks.records)
     }
 
     func takeTurn(_ number: Int) {

@@ -113,21 +113,26 @@ struct TableAudit {
     private func countRows() throws(Violation) -> Int {
         var count: Int = 0
         for shard in 0..<nodes.limits.shardCount {
-            var outcome: GroupOutcome?
-            let request: GroupRequest = GroupRequest(program: ByteBuffer(), isRead: true)
-            nodes.cluster.perform(request, on: TableGroup.shard(shard).name, at: nodes.cluster.tableNodes[0]) {
-                outcome = $0
-            }
-            try run(10 * second) { outcome != nil }
-            guard case .done(let output) = outcome, let census = try? nodes.censuses[Int(packed: output)] else {
-                throw Violation(.goodput, "shard \(shard) cannot be read after the faults")
-            }
+            let census = try census(of: .shard(shard))
             guard census.intents + census.records + census.receipts == 0 else {
                 throw Violation(.tablesLeaveNothing, "shard \(shard) ends with \(census)")
             }
             count += census.rows
         }
         return count
+    }
+
+    func census(of group: TableGroup) throws(Violation) -> ShardCensus {
+        var outcome: GroupOutcome?
+        let request: GroupRequest = GroupRequest(program: ByteBuffer(), isRead: true)
+        nodes.cluster.perform(request, on: group.name, at: nodes.cluster.tableNodes[0]) {
+            outcome = $0
+        }
+        try run(10 * second) { outcome != nil }
+        guard case .done(let output) = outcome, let census = try? nodes.censuses[Int(packed: output)] else {
+            throw Violation(.goodput, "\(group) cannot be read after the faults")
+        }
+        return census
     }
 
     func complete(_ request: TableRequest) throws(Violation) -> TableAnswer {

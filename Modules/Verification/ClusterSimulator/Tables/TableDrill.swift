@@ -1,6 +1,7 @@
 import Histories
 import RowGroups
 import StateMachines
+import TableEngine
 import VirtualTime
 
 /// The tables and databases of four nodes on ideal groups, under harsher delays than a cluster can cause.
@@ -10,7 +11,9 @@ import VirtualTime
 final class TableDrill: TableCluster {
     private(set) var now: Int64 = 0
     let tableNodes: [Int] = [0, 1, 2, 3]
-    private lazy var users: GroupUsers = GroupUsers(in: self, longestPause: 300_000_000, seed: generator.next())
+    private lazy var users: GroupUsers = GroupUsers(
+        in: self, longestPause: 300_000_000, hasStreams: hasStreams, seed: generator.next())
+    private let hasStreams: Bool
     private var generator: SeededGenerator
     private var schedule: Schedule<Int64, () -> Void> = Schedule()
     private var lives: [UInt32] = [0, 0, 0, 0]
@@ -19,7 +22,8 @@ final class TableDrill: TableCluster {
     /// One step in this many has a fault; none if it is 0.
     private var rarity: UInt64
 
-    init(seed: UInt64) {
+    init(hasStreams: Bool = false, seed: UInt64) {
+        self.hasStreams = hasStreams
         generator = SeededGenerator(seed: seed)
         rarity = 8 << generator.below(5)
     }
@@ -77,7 +81,9 @@ final class TableDrill: TableCluster {
     func sweep(_ group: ByteBuffer, at node: Int) {}
 
     private func checkReports() throws(Violation) {
-        downGroup = users.upkeep.groups.randomElement(using: &generator)
+        // A group of logs is not visited until a stream has used it.
+        let unused = StreamClients.logs.map(\.name).filter { groups[$0] == nil }
+        downGroup = users.upkeep.groups.filter { !unused.contains($0) }.randomElement(using: &generator)
         run(for: 75 * FaultInjector.second) { false }
         guard users.upkeep.troubles.contains(where: { $0.group == downGroup }) else {
             throw Violation(.troubleIsReported, "no node reports that its visits of a group have failed for 75 s")

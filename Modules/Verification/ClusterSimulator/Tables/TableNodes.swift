@@ -15,8 +15,8 @@ final class TableNodes {
     private static let databases: DatabaseLimits = DatabaseLimits(
         valueBytes: 1 << 20, time: .seconds(1), clocks: .stopped)
 
-    /// Its number of shards is the highest setting of any process.
-    private(set) var limits: TableLimits = TableLimits()
+    /// Its number of shards is the highest setting of any process. A process keeps those that it has begun with.
+    var limits: TableLimits = TableLimits()
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
     var endVisit: (TableGroup, VisitResult, _ node: Int) -> Void = { _, _, _ in }
@@ -26,6 +26,8 @@ final class TableNodes {
     /// What each run of the empty program has counted. Its output is its number.
     private(set) var censuses: [ShardCensus] = []
     private(set) var violation: Violation?
+    /// Whether a program has run on a full store.
+    private(set) var hasBeenFull: Bool = false
     /// Whether processes differ in their setting for the number of shards.
     private let settingsDiffer: Bool
     private var firstTable: Table?
@@ -87,6 +89,7 @@ final class TableNodes {
             censuses.append(try ShardCensus(of: rows))
             return ProgramEnd((censuses.count - 1).packed)
         }
+        if rows.isStoreFull { hasBeenFull = true }
         let time = CommonTime(wall + (generator.chance(1, in: 8) ? generator.below(clockError.own) : 0))
         let interpreters = GroupInterpreters(databases: Self.databases, tables: limits) { _, _ throws(KeyFailure) in
             throw .invalid("the simulator has no Lua")

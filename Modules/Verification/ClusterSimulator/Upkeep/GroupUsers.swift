@@ -3,8 +3,9 @@ import GroupKinds
 import Histories
 import RowGroups
 import StateMachines
+import TableEngine
 
-/// All that uses the groups of a ``TableCluster``: the clients of tables and of databases, and the upkeep.
+/// All that uses the groups of a ``TableCluster``: the clients of tables, streams and databases, and the upkeep.
 final class GroupUsers {
     /// Runs for some nanoseconds, or until a condition holds.
     typealias Run = (Int64, () -> Bool) throws(Violation) -> Void
@@ -18,8 +19,10 @@ final class GroupUsers {
     private let bulkyTable: BulkyTable
     let databases: DatabaseClients
     private let workloads: [any DatabaseWorkload]
+    private let streams: StreamClients?
+    private var recordCount: Int = 0
 
-    init(in cluster: any TableCluster, longestPause: Int64, hasArchive: Bool = false, seed: UInt64) {
+    init(in cluster: any TableCluster, longestPause: Int64, hasArchive: Bool = false, hasStreams: Bool, seed: UInt64) {
         var generator = SeededGenerator(seed: seed ^ 0x4ed15)
         isCramped = generator.chance(1, in: 3)
         limits.headBytes = 512
@@ -33,7 +36,9 @@ final class GroupUsers {
             if generator.chance(1, in: 4) { limits.archivePinBytes = 16 << 10 }
         }
         tables = TableClients(in: cluster, longestPause: longestPause, seed: seed)
-        upkeep = UpkeepNodes(of: tables.nodes, and: hasArchive ? ArchiveUsers.groups : [], using: &generator)
+        streams = hasStreams ? StreamClients(of: tables.nodes, longestPause: longestPause, seed: seed) : nil
+        let others = (hasArchive ? ArchiveUsers.groups : []) + (hasStreams ? StreamClients.logs.map(\.name) : [])
+        upkeep = UpkeepNodes(of: tables.nodes, and: others, using: &generator)
         bulkyTable = BulkyTable(nodes: tables.nodes)
         databases = DatabaseClients(of: tables.nodes, beside: upkeep, seed: generator.next())
         workloads = [
@@ -45,10 +50,12 @@ final class GroupUsers {
     var marks: GroupMarks {
         var marks = tables.marks
         marks.merge(databases.marks)
+        marks.records = recordCount
         return marks
     }
 
     func start() {
+        streams?.start()
         tables.start()
         upkeep.followPlacements()
         if isCramped { bulkyTable.start() }
@@ -59,6 +66,7 @@ final class GroupUsers {
         tables.isStopped = true
         tables.administrator.isStopped = true
         bulkyTable.isStopped = true
+        streams?.isStopped = true
         databases.isStopped = true
     }
 
@@ -72,6 +80,7 @@ final class GroupUsers {
     func judge(before end: Int64) throws(Violation) {
         try databases.judge(before: end)
         try tables.judge(before: end)
+        try judgeStreams(before: end)
     }
 
     /// Judges all replies, and what is stored once the upkeep has had its time.
@@ -85,7 +94,18 @@ final class GroupUsers {
             try databases.judge(before: .max)
             guard isDone else { throw Violation(.goodput, "a database cannot be read after the faults") }
         }
+        if let streams {
+            let audit = StreamAudit(clients: streams, tables: TableAudit(clients: tables, run: run))
+            try audit.readAndClose()
+            try judgeStreams(before: .max)
+            try audit.awaitRemoval()
+        }
         try checkForTrouble()
+    }
+
+    private func judgeStreams(before end: Int64) throws(Violation) {
+        guard let streams else { return }
+        recordCount = try StreamJudge(streams.history, before: end).judge(by: tables.rounds(before: end))
     }
 
     func checkForTrouble() throws(Violation) {

@@ -65,8 +65,12 @@ struct ArchiveAudit {
             let items = point.state.tables[part.name]?.sorted {
                 ($0.name.round, $0.name.place) < ($1.name.round, $1.name.place)
             }
-            guard case .table(let table, _) = try audit.complete(.describe(part.name, withSizes: false)),
-                table.schema == (try? Table(packed: part.definition))?.schema,
+            guard case .table(let table, _) = try audit.complete(.describe(part.name, withSizes: false)) else {
+                throw difference(in: part.title)
+            }
+            var schema = table.schema
+            schema.stream = nil
+            guard schema == (try? Table(packed: part.definition))?.schema,
                 try audit.scan(table.schema, index: nil) == items
             else { throw difference(in: part.title) }
         }
