@@ -246,6 +246,10 @@ let package = Package(
                 "RowGroups",
                 "TableEngine",
             ]),
+        module(
+            "TableTriggers", in: "Tables",
+            ["PlantedBugs", "StateMachines", "Causality", "GroupSnapshots", "TableEngine", "TableItems"]),
+        tests("TableTriggers", ["GroupSnapshots", "TableEngine"]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
         module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),
@@ -504,7 +508,7 @@ let package = Package(
         executable(
             "toystore", in: "Executables/toystore",
             [
-                "CCommandKeeper",
+                "CCommandKeeper", "TableTriggers", nioHTTP1,
                 "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
                 "ProcessOutput",
                 "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
@@ -523,6 +527,7 @@ let package = Package(
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
                 "ClusterArchive",
+                "TableTriggers",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

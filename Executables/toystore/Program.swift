@@ -18,9 +18,9 @@ enum ExitStatus: Int32 {
     case denied = 6
     /// `lock` has lost its lock, and has ended the command. This is EX_TEMPFAIL.
     case lockLost = 75
-    /// `lock` cannot run its command.
+    /// `lock` or `trigger` cannot run its command.
     case cannotRun = 126
-    /// `lock` does not find its command.
+    /// `lock` or `trigger` does not find its command.
     case noSuchProgram = 127
     /// The reader of the output has ended; nothing is reported.
     case readerEnded = 141
@@ -78,13 +78,13 @@ enum Program {
     }
 
     /// Rejects an argument that is not valid UTF-8: repaired, it would name another key or change a value. The command
-    /// of `lock` is passed on as bytes.
+    /// of `lock` or `trigger` is passed on as bytes.
     private static func checkEncoding(of arguments: [[UInt8]]) throws(CommandFailure) {
-        let isLock = arguments.first == Array("lock".utf8)
-        let own = arguments.prefix { !isLock || $0 != Array("--".utf8) }
+        let hasCommand = ["lock", "trigger"].contains { arguments.first == Array($0.utf8) }
+        let own = arguments.prefix { !hasCommand || $0 != Array("--".utf8) }
         guard let index = own.firstIndex(where: { String(validating: $0, as: UTF8.self) == nil }) else { return }
         let advice =
-            isLock
+            hasCommand
             ? "Only the command after -- may have other bytes."
             : "Pass such a key with --key-encoding percent or base64, and such a value with --file or on the standard input."
         throw CommandFailure(.usage, "argument \(index + 1) is not UTF-8. \(advice)")
@@ -95,7 +95,7 @@ enum Program {
         arguments.prefix { $0 != "--" }.contains("--json")
     }
 
-    private static func report(_ failure: CommandFailure, asJSON: Bool, on console: Console) -> ExitStatus {
+    static func report(_ failure: CommandFailure, asJSON: Bool, on console: Console) -> ExitStatus {
         if !failure.message.isEmpty {
             console.complain(asJSON ? FailureReport(failure).json : failure.line)
         }
@@ -136,7 +136,7 @@ enum Program {
 
     /// Returns advice if a key or a value was taken for an option; otherwise an empty text.
     private static func dashAdvice(_ arguments: [String]) -> String {
-        guard arguments.first != "lock" else { return "" }
+        guard arguments.first != "lock", arguments.first != "trigger" else { return "" }
         let options = arguments.prefix { $0 != "--" }
         let taken = options.indices.first { index in
             let word = options[index]

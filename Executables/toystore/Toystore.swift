@@ -53,7 +53,7 @@ struct Toystore: ParsableCommand {
                 subcommands: [
                     Get.self, Put.self, Delete.self, Increment.self, Keys.self, Watch.self, Databases.self, Tables.self,
                     Streams.self,
-                    Export.self, Import.self, Lock.self,
+                    Export.self, Import.self, Lock.self, Trigger.self,
                 ]),
             CommandGroup(
                 name: "Inspection", subcommands: [Status.self, Top.self, Ring.self, Locate.self, Explain.self]),
@@ -69,6 +69,7 @@ struct Toystore: ParsableCommand {
 
     static func main() async {
         let arguments = ProgramStart.argumentBytes(of: "toystore")
+        if CommandLine.arguments.first == KeeperProcess.name { await KeeperProcess.serve(arguments) }
         Console.system.interruption.listen()
         let status = await Program.run(bytes: arguments, on: .system)
         ProgramEnd.exit(status.rawValue, of: "toystore")

@@ -15,7 +15,7 @@ struct KeptCommand: Sendable {
     /// The clock of the deadlines.
     static var now: Duration { .milliseconds(toystore_keeper_now()) }
 
-    private let arguments: [[UInt8]]
+    let arguments: [[UInt8]]
 
     /// The command inherits the descriptors that are open now, so create it before any connection.
     init(_ arguments: [[UInt8]]) throws(CommandFailure) {
@@ -26,30 +26,52 @@ struct KeptCommand: Sendable {
     }
 
     /// Runs the command until it and its descendants have ended. `meanwhile` is cancelled then.
-    func run(fence: Int64, until deadlines: LeaseSchedule.Deadlines, meanwhile: @Sendable () async -> Void) async -> End
-    {
-        let words: [UnsafeMutablePointer<CChar>?] =
-            arguments.map { strdup($0.map(CChar.init(truncatingIfNeeded:)) + [0]) } + [nil]
-        let error: Int32 = toystore_keeper_start(words, "TOYSTORE_FENCE", String(fence), Self.converted(deadlines))
+    func run(
+        setting variable: String, to value: String, until deadlines: LeaseSchedule.Deadlines,
+        meanwhile: @Sendable () async -> Void
+    ) async -> End {
+        let words: [UnsafeMutablePointer<CChar>?] = Self.words(arguments)
+        let error: Int32 = toystore_keeper_start(words, variable, value, Self.converted(deadlines))
         for word in words { free(word) }
-        guard error == 0 else { return notStarted(error) }
+        guard error == 0 else { return .notStarted(failure(error)) }
         async let _ = meanwhile()
         let result: toystore_keeper_result = await withCheckedContinuation { continuation in
             DispatchQueue(label: "toystore.keeper").async { continuation.resume(returning: toystore_keeper_wait()) }
         }
-        guard result.error == 0 else { return notStarted(result.error) }
+        guard result.error == 0 else { return .notStarted(failure(result.error)) }
         guard !result.is_overdue else { return .overdue }
         return result.signal == 0 ? .exited(result.code) : .signalled(result.signal)
+    }
+
+    /// Throws unless there is a program that may be run, at a path or in the folders of `searchPath`.
+    func checkProgram(in searchPath: String?) throws(CommandFailure) {
+        let folders = (searchPath ?? "/bin:/usr/bin").split(separator: ":", omittingEmptySubsequences: false)
+        let prefixes = arguments[0].contains(UInt8(ascii: "/")) ? [""] : folders.map { $0.isEmpty ? "" : "\($0)/" }
+        var (error, status): (Int32, stat) = (ENOENT, stat())
+        for prefix in prefixes {
+            let path: [CChar] = Self.terminated(Array(prefix.utf8) + arguments[0])
+            guard stat(path, &status) == 0 else { continue }
+            if status.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 { return }
+            error = EACCES
+        }
+        throw failure(error)
     }
 
     func move(to deadlines: LeaseSchedule.Deadlines) {
         toystore_keeper_move(Self.converted(deadlines))
     }
 
-    private func notStarted(_ error: Int32) -> End {
+    /// Returns arguments as C takes them. The caller frees them.
+    static func words(_ arguments: [[UInt8]]) -> [UnsafeMutablePointer<CChar>?] {
+        arguments.map { strdup(terminated($0)) } + [nil]
+    }
+
+    private static func terminated(_ bytes: [UInt8]) -> [CChar] { bytes.map(CChar.init(truncatingIfNeeded:)) + [0] }
+
+    private func failure(_ error: Int32) -> CommandFailure {
         let program: String = Key(bytes: ByteBuffer(bytes: arguments[0])).quoted
         let message: String = "cannot run \(program): \(String(cString: strerror(error)))."
-        return .notStarted(CommandFailure(error == ENOENT ? .noSuchProgram : .cannotRun, message))
+        return CommandFailure(error == ENOENT ? .noSuchProgram : .cannotRun, message)
     }
 
     private static func converted(_ deadlines: LeaseSchedule.Deadlines) -> toystore_keeper_deadlines {

@@ -21,7 +21,7 @@ struct LockRun: Sendable {
         guard let grant: Grant = try await take(patience: patience) else { return nil }
         let trouble: NIOLockedValueBox<String?> = NIOLockedValueBox(nil)
         let end: KeptCommand.End = await command.run(
-            fence: grant.fence, until: schedule.deadlines(renewedAt: grant.renewed)
+            setting: "TOYSTORE_FENCE", to: String(grant.fence), until: schedule.deadlines(renewedAt: grant.renewed)
         ) {
             await keep(grant, for: command) { reason in trouble.withLockedValue { $0 = reason } }
         }

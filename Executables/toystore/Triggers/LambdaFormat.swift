@@ -1,0 +1,67 @@
+import DynamoProtocol
+import TableTriggers
+
+/// The events and the responses of a function of AWS Lambda.
+enum LambdaFormat {
+    static let responseByteLimit: Int = 6 << 20
+    private static let failuresName: String = "batchItemFailures"
+
+    /// Converts a record of `GetRecords`. Its items keep every byte.
+    static func record(_ record: JSONSlice, from arn: JSONSlice) -> JSONSlice {
+        let members: [(String, JSONSlice?)] = (record.members ?? []).map { name, value in
+            guard name == "userIdentity" else { return (name, value) }
+            return (name, JSONSlice(members: [("type", value["Type"]), ("principalId", value["PrincipalId"])]))
+        }
+        return JSONSlice(members: members + [("eventSourceARN", arn)])
+    }
+
+    /// Returns an event, as one line.
+    static func event(_ records: [TriggerRecord]) -> [UInt8] {
+        let list: JSONSlice = JSONSlice(elements: records.map { JSONSlice(bytes: $0.content) })
+        return Array(JSONSlice(members: [("Records", list)]).bytes) + [UInt8(ascii: "\n")]
+    }
+
+    /// Judges the output of a function that has returned. It need not be JSON, unless it mentions the failures.
+    static func outcome(of output: [UInt8]) -> DeliveryOutcome {
+        guard output.count <= responseByteLimit else { return .failed("its output has more than 6 MiB") }
+        let response: JSONSlice = JSONSlice(bytes: output[...])
+        guard let members = response.members else {
+            guard output.firstRange(of: Array(failuresName.utf8)) != nil else { return .returned(failures: []) }
+            return .failed("its output mentions \(failuresName), but is not one JSON object: log to the standard error")
+        }
+        var failures: [UInt64] = []
+        for (name, list) in members where name == failuresName && list != JSONSlice("null") {
+            guard let named = positions(in: list) else {
+                return .failed("its \(failuresName) are not a list of objects with a SequenceNumber as itemIdentifier")
+            }
+            failures += named
+        }
+        return .returned(failures: failures)
+    }
+
+    /// Judges an HTTP response. Lambda's emulator gives a failed function the status 200, and not always the header.
+    static func outcome(ofStatus status: UInt, hasFunctionError: Bool, body: [UInt8]) -> DeliveryOutcome {
+        let excerpt: String = body.isEmpty ? "" : ": " + String(decoding: body.prefix(200), as: UTF8.self)
+        let reason: String = "it has responded with the status \(status)\(excerpt)"
+        guard (200..<300).contains(status) else {
+            return status == 429 || status == 503 ? .unavailable(reason) : .failed(reason)
+        }
+        let response: JSONSlice = JSONSlice(bytes: body[...])
+        let isError: Bool =
+            hasFunctionError || body.starts(with: "Task timed out after ".utf8)
+            || ["errorType", "errorMessage"].allSatisfy { response[$0]?.string != nil }
+        return isError ? .failed("it has reported an error\(excerpt)") : outcome(of: body)
+    }
+
+    private static func positions(in list: JSONSlice) -> [UInt64]? {
+        let entries: [JSONSlice] = list.elements
+        guard !entries.isEmpty else { return list.description.filter { !$0.isWhitespace } == "[]" ? [] : nil }
+        let positions: [UInt64] = entries.compactMap { entry in
+            guard let text = entry["itemIdentifier"]?.string, let number = SequenceNumber(text: text) else {
+                return nil
+            }
+            return SequenceNumber(ofRecordAt: number.position).text == text ? number.position : nil
+        }
+        return positions.count == entries.count ? positions : nil
+    }
+}

@@ -1,0 +1,53 @@
+import TableTriggers
+import Testing
+
+@Suite struct DeliveryTests {
+    private let streams: IdealStreams = IdealStreams(records: 4)
+
+    @Test func `batches arrive in order, and the lag is reported`() {
+        let copy = TriggerCopy(on: streams) { $0.batchSize = 3 }
+        streams.run(12)
+        #expect(copy.batches == [[0, 1, 2], [3]] && streams.stored?.position == streams.written[3])
+        #expect(copy.events.contains { if case .progressed(0, 4, _) = $0 { true } else { false } })
+        #expect(copy.events.dropFirst(2) == [.progressed(delivered: 4, behind: 0, age: .zero)])
+    }
+
+    @Test func `a batch is repeated from the lowest of its failures`() {
+        let copy = TriggerCopy(on: streams)
+        copy.answer(.returned(failures: [3, 1].map { streams.written[$0].record }))
+        streams.run(1)
+        #expect(copy.batches == [[0, 1, 2, 3], [1, 2, 3]])
+    }
+
+    @Test func `an unknown identifier fails the whole batch`() {
+        let copy = TriggerCopy(on: streams)
+        copy.answer(.returned(failures: [streams.written[3].record, 1]))
+        streams.run(1)
+        #expect(copy.batches == [[0, 1, 2, 3], [0, 1], [2, 3]])
+    }
+
+    @Test func `without a limit, a record is repeated with growing pauses, and holds up the rest`() {
+        let copy = TriggerCopy(on: streams) { $0.batchSize = 1 }
+        copy.function.finish = { _ in .failed("") }
+        streams.run(300)
+        #expect((17...22).contains(copy.batches.count) && Set(copy.batches) == [[0]] && copy.skipped.isEmpty)
+    }
+
+    @Test func `with a limit, only the failing record is skipped`() {
+        let copy = TriggerCopy(on: streams) { $0.attemptLimit = 2 }
+        copy.function.finish = { $0.contains(streams.written[2]) ? .failed("") : .returned(failures: []) }
+        streams.run(3)
+        #expect(copy.batches == [[0, 1, 2, 3], [0, 1], [2, 3], [2], [2], [3]])
+        #expect(copy.skipped == [streams.written[2]] && streams.stored?.gaps == 1)
+    }
+
+    @Test func `a timeout counts as an attempt, and an unavailable function does not`() {
+        let copy = TriggerCopy(on: streams) { ($0.attemptLimit, $0.batchSize, $0.timeout) = (1, 1, .seconds(1)) }
+        copy.function.finish = { _ in .unavailable("") }
+        streams.run(1)
+        #expect(copy.skipped.isEmpty)
+        copy.runTime = .seconds(2)
+        streams.run(8)
+        #expect(copy.skipped == streams.written)
+    }
+}

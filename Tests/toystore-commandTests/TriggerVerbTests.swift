@@ -1,0 +1,83 @@
+import TableTriggers
+import Testing
+
+@testable import toystore
+
+/// The options and the formats of `trigger`. `trigger-faults.sh` has the rest.
+@Suite(.timeLimit(.minutes(1))) struct TriggerVerbTests {
+    private static let success: DeliveryOutcome = .returned(failures: [])
+
+    @Test(arguments: [
+        "a", "a --", "a true", "-- true", "a/b -- true", "a --list", "--remove", "a --remove -- true",
+        "--list --lease 5s", "a --remove --max-attempts 1", "a --batch-size 0 -- true", "a --batch-size 1001 -- true",
+        "a --lease 1s -- true", "a --lease 2h -- true", "a --max-attempts 0 -- true", "a --function-timeout 0s -- true",
+        "a --function-timeout 2d -- true", "a --url /events",
+    ])
+    func `a wrong call ends with 2`(_ call: String) async throws { try await expect(.usage, of: call) }
+
+    @Test func `a program that cannot run is refused before any record`() async throws {
+        try await expect(.noSuchProgram, of: "a -- no-such-program")
+        try await expect(.cannotRun, of: "a -- /")
+    }
+
+    @Test func `a URL keeps its escapes, and has neither a login nor a further line`() throws {
+        let url: FunctionURL = try FunctionURL("http://[::1]:9000/a%2Fb?c=%20", environment: [:])
+        #expect((url.host, url.port, url.authority, url.target) == ("::1", 9000, "[::1]:9000", "/a%2Fb?c=%20"))
+        for text in ["ftp://h/", "http://", "http://h:0/", "http://a:b@h/", "http://h/\r\nA: b", "http://h/#a"] {
+            #expect(throws: CommandFailure.self) { try FunctionURL(text, environment: [:]) }
+        }
+    }
+
+    @Test func `a record gets its source, and Lambda's spelling of the identity`() {
+        let record = JSONSlice(#"{"dynamodb":{"Type":{"N":"1.10"}},"userIdentity":{"Type":"S","PrincipalId":"p"}}"#)
+        #expect(
+            LambdaFormat.record(record, from: JSONSlice(string: "a")).description
+                == #"{"dynamodb":{"Type":{"N":"1.10"}},"userIdentity":{"type":"S","principalId":"p"},"eventSourceARN":"a"}"#
+        )
+    }
+
+    @Test(arguments: [
+        "", "null", "done\n", "{}", #"{"batchItemFailures": [ ]}"#, #"{"batchItemFailures":null}"#,
+        #"{"item":{"batchItemFailures":1}}"#,
+    ])
+    func `output without failures is a success`(_ output: String) {
+        #expect(LambdaFormat.outcome(of: Array(output.utf8)) == Self.success)
+    }
+
+    @Test func `failures name records by their sequence numbers`() {
+        let output: String = #"{"batchItemFailures":[{"itemIdentifier":"100000000000000000084"}]}"#
+        #expect(LambdaFormat.outcome(of: Array(output.utf8)) == .returned(failures: [42]))
+    }
+
+    @Test(arguments: [
+        "1}", "{}}", "[1 2]}", "[", "[]} log", #"[{"itemIdentifier":""}]}"#, #"[{"itemIdentifier":null}]}"#,
+        #"[{"id":"100000000000000000084"}]}"#, #"[{"itemIdentifier":"100000000000000000085"}]}"#,
+    ])
+    func `malformed failures fail the batch`(_ rest: String) {
+        #expect(isFailure(LambdaFormat.outcome(of: Array(#"{"batchItemFailures":\#(rest)"#.utf8))))
+    }
+
+    @Test func `a response fails by its status or by an emulator's error, and throttling is not an attempt`() {
+        func outcome(_ status: UInt, _ body: String = "", hasError: Bool = false) -> DeliveryOutcome {
+            LambdaFormat.outcome(ofStatus: status, hasFunctionError: hasError, body: Array(body.utf8))
+        }
+        #expect(outcome(204) == Self.success)
+        #expect(outcome(429) == .unavailable("it has responded with the status 429"))
+        let errors: [String] = [#"{"errorType":"E","errorMessage":""}"#, "Task timed out after 3.00 seconds"]
+        for failure in [outcome(302), outcome(500), outcome(200, hasError: true)] + errors.map({ outcome(200, $0) }) {
+            #expect(isFailure(failure))
+        }
+    }
+
+    @Test func `a key cannot control the terminal`() { #expect(TriggerLog.legible("é\u{1B}\n") == #"é\u{1B}\n"#) }
+
+    private func isFailure(_ outcome: DeliveryOutcome) -> Bool { if case .failed = outcome { true } else { false } }
+
+    private func expect(_ status: toystore.ExitStatus, of call: String) async throws {
+        try await StoringNode.run { node in
+            let words: [String] = "trigger --node \(node.address) --table abc \(call)".split(separator: " ").map(
+                String.init)
+            #expect(await toystoreProgram(words).status == status)
+        }
+    }
+}
