@@ -107,6 +107,7 @@ import Testing
     @Test func `a stream that begins while its group goes back is replaced too`() throws {
         try rig[stream.home].keepState()
         shop.insert(0..<1)
+        shop.settle()
         rig.fault = { [unowned shop] kind, run in
             kind == .findStreams && !shop.steps.contains(.mendLogs) ? .answer([TableStream]()) : run()
         }
