@@ -444,7 +444,7 @@ let package = Package(
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
                 "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
-                "ClusterAdministration", "GroupSnapshots", "ClusterArchive",
+                "ClusterAdministration", "GroupSnapshots", "ClusterArchive", "TableTriggers",
             ]),
         tests(
             "ClusterSimulator",

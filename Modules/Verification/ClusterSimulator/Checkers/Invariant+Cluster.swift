@@ -23,7 +23,7 @@ extension Invariant {
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
-        .tablesAreRestoredWhole, .firstTableFixesShards,
+        .tablesAreRestoredWhole, .firstTableFixesShards, .triggersMissNothing,
         .jobsAreTakenOnce, .watchesHold, .keysExpireOnTime, .followersApplyOnce,
         .troubleIsReported, .lossIsNotAbsence, .lossHasAWayOut, .fullStoresDrain, .reserveIsKept,
         .standbysHaveOnePoint, .expiryAwaitsPromotion, .standbysTakeOver, .rolesReachAll,
@@ -202,6 +202,8 @@ extension Invariant {
         "indexesEqualTables", "in the end each index has exactly the entries of its table")
     package static let tablesAreRestoredWhole: Invariant = Invariant(
         "tablesAreRestoredWhole", "a restore replaces a table by a whole one at one instant, and undoes no later write")
+    package static let triggersMissNothing: Invariant = Invariant(
+        "triggersMissNothing", "one copy of a trigger at a time delivers each record in order, or reports the gap")
     package static let firstTableFixesShards: Invariant = Invariant(
         "firstTableFixesShards", "all tables and nodes use the number of shards of the first table or draft")
     package static let tablesLeaveNothing: Invariant = Invariant(

@@ -167,6 +167,7 @@ extension PlantedBug {
             .execIgnoresWatch, .followerRepeatsCommands:
             .tables
         case .newerWriterLeavesFence: .lateFence
+        case .triggerSavesBeforeDelivery, .triggerSkipsFailedItem, .triggerOverwritesPosition: .triggers
         case .laterTableChoosesShards, .nodeUsesOwnShardCount: .shardSettings
         case .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion: .loss
         case .seriesLeavesOneNote: .streams

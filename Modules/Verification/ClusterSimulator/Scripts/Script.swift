@@ -134,6 +134,8 @@ package enum Script: String, CaseIterable, Sendable {
     case earlyExpiry
     /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
     case cache
+    /// Copies of a trigger fail and take over from each other (``TriggerScript``).
+    case triggers
 
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
@@ -163,6 +165,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .gaps: GapScript(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
+        case .triggers: TriggerScript(seed: seed).run()
         default: playInCluster(seed: seed)
         }
     }
@@ -235,7 +238,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
-        case .drainedDisks, .drainedMemory, .drainedStream, .streams, .streamRaces, .streamLoss: break
+        case .triggers, .drainedDisks, .drainedMemory, .drainedStream, .streams, .streamRaces, .streamLoss: break
         case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
