@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: release
-# A command and a URL keep copies of a table equal to it, while nodes and triggers are killed. A command does not outlast
-# its trigger's lease, and all that a trigger skips is reported.
+# A command and a URL keep copies of a table equal to it, while nodes and triggers are killed. A command does not
+# outlast its trigger's lease, and all that a trigger skips is reported.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 require_packages python3 openssl jq || exit 1

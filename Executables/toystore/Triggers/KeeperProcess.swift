@@ -3,8 +3,8 @@ import FoundationEssentials
 import Glibc
 import StateMachines
 
-/// This program once more, as the parent of one run of a trigger's command. A ``KeptCommand`` takes over the signals and
-/// the standard streams of its process, and the trigger needs its own.
+/// This program once more, as the parent of one run of a trigger's command. A ``KeptCommand`` takes over the signals
+/// and the standard streams of its process, and the trigger needs its own.
 ///
 /// The trigger sends deadlines through a socket, and gets the end of the command. If the socket closes, all is killed.
 final class KeeperProcess: Sendable {

@@ -4,8 +4,8 @@ import Histories
 import StateMachines
 import TableTriggers
 
-/// Three copies of a trigger are killed, paused, stopped and cut off. Their calls are lost or late, their function fails,
-/// and the stream is purged and replaced.
+/// Three copies of a trigger are killed, paused, stopped and cut off. Their calls are lost or late, their function
+/// fails, and the stream is purged and replaced.
 final class TriggerScript {
     private let streams: IdealStreams
     private var generator: SeededGenerator
