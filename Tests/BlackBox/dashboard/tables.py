@@ -129,7 +129,8 @@ def a_select_has_pages_and_nothing_else_is_run(page: Page) -> None:
 
     outcome = page.locator("#items-outcome")
     delete = """DELETE FROM orders WHERE customer = 'ann' AND "number" = 1"""
-    for statement, error in ((f"/* SELECT */ {delete}", "only reads"), (f"SELECT * FROM orders; {delete}", "23")):
+    errors = {f"/* SELECT */ {delete}": "only reads", f"SELECT * FROM orders; {delete}": "at line 1, column 2"}
+    for statement, error in errors.items():
         run(statement)
         expect(page.locator("#items-outcome.bad")).to_contain_text(error)
     run(' select "number" from orders')
