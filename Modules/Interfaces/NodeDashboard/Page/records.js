@@ -90,8 +90,8 @@ function partCell(record, name) {
   const { Keys, OldImage = {}, NewImage = {}, [name]: item } = record.dynamodb;
   if (!item) return null;
   const textIn = (image, attribute) => Object.hasOwn(image, attribute) && attributeValue(image[attribute]);
-  const differs = ([attribute]) =>
-    !Object.hasOwn(Keys, attribute) && textIn(OldImage, attribute) !== textIn(NewImage, attribute);
-  const text = attributeValue({ M: name === "Keys" ? item : Object.fromEntries(Object.entries(item).filter(differs)) });
+  const changed = Object.entries(item).filter(([attribute]) =>
+    !Object.hasOwn(Keys, attribute) && textIn(OldImage, attribute) !== textIn(NewImage, attribute));
+  const text = attributeValue({ M: name === "Keys" ? item : Object.fromEntries(changed) });
   return html("button", { type: "button", name, value: shown.indexOf(record) }, format.shortened(text, cellLength));
 }
