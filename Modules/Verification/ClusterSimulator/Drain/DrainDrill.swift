@@ -72,7 +72,14 @@ struct DrainDrill {
         takeRoom()
         try queues.produceUntilRefused()
         try queues.workOff()
-        if hasStream { try table.deleteItemsBesideStream() } else { try table.deleteItems() }
+        if hasStream {
+            // The log may grow if the workers or the deletes have freed enough.
+            takeRoom(and: Self.reserve / 16)
+            try table.deleteItemsBesideStream()
+            takeRoom()
+        } else {
+            try table.deleteItems()
+        }
 
         if resource == .memory { setPressure(.exhausted) }
         try queues.keepResultsUntilRefused()
@@ -81,7 +88,7 @@ struct DrainDrill {
         try queues.clear()
     }
 
-    private func takeRoom() {
+    private func takeRoom(and furtherBytes: Int = 0) {
         cluster.world.report("the \(resource) of \(fullCount) hosts run out")
         guard resource == .disks else { return setPressure(.critical) }
         // As long as one member coordinates writes, the others store their copies.
@@ -89,7 +96,7 @@ struct DrainDrill {
         // The second time takes what compaction has freed.
         for _ in 0..<2 {
             for host in cluster.world.hosts.prefix(fullCount) {
-                host.fileSystem.setCapacity(host.fileSystem.usedBytes + free)
+                host.fileSystem.setCapacity(host.fileSystem.usedBytes + free - furtherBytes)
             }
             cluster.run(for: 3000)
         }

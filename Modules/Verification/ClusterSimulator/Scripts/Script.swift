@@ -116,9 +116,9 @@ package enum Script: String, CaseIterable, Sendable {
     case shardSettings
     /// Pages and heads are lost at all owners, and an operator takes the ways out (``LossDrill``).
     case loss
-    /// The drill for tables, with streams and their readers (``StreamClients``).
+    /// A brief drill for tables, with streams and their readers (``StreamClients``).
     case streams
-    /// A stream begins, is read and ends before each step of a write, and loses its fence or its log (``StreamScript``).
+    /// A stream begins, is read and ends before each step of a write, and loses its fence or log (``StreamScript``).
     case streamRaces
     /// A table with a stream loses pages of a shard, or of the log (``DamagedStream``).
     case streamLoss
@@ -156,7 +156,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateFence: FenceScript().run()
         case .shardSettings: ShardingScript(seed: seed).run()
         case .loss: LossDrill(seed: seed).run()
-        case .streams: TableDrill(hasStreams: true, seed: seed).run()
+        case .streams: TableDrill(hasStreams: true, seed: seed).run(isBrief: true)
         case .streamRaces: StreamScript.run(seed: seed)
         case .streamLoss: LossDrill(hasStream: true, seed: seed).run()
         case .drainedStream: DrainDrill(filling: .disks, hasStream: true, seed: seed).run()

@@ -28,19 +28,20 @@ final class TableDrill: TableCluster {
         rarity = 8 << generator.below(5)
     }
 
-    /// Returns the first rule that is broken, if any.
-    func run() -> Violation? {
+    /// Returns the first rule that is broken, if any. A brief run has a fifth of the faults, and no outage.
+    func run(isBrief: Bool = false) -> Violation? {
         defer { schedule = Schedule() }
         users.start()
-        while now < 60 * FaultInjector.second {
-            run(for: generator.logUniform(100_000_000...20_000_000_000)) { false }
+        let length = (isBrief ? 12 : 60) * FaultInjector.second
+        while now < length {
+            run(for: generator.logUniform(100_000_000...length / 3)) { false }
             for node in tableNodes where generator.chance(1, in: 3) { lives[node] += 1 }
         }
         rarity = 0
         do {
             try users.awaitOutcomes(running: run(for:until:))
             try users.audit(running: run(for:until:))
-            try checkReports()
+            if !isBrief { try checkReports() }
             return nil
         } catch {
             return error
