@@ -72,7 +72,8 @@ struct DrainDrill {
         takeRoom()
         try queues.produceUntilRefused()
         try queues.workOff()
-        if hasStream {
+        // A runner with room learns of full owners only from a page, so until then its head grows.
+        if hasStream, fullCount == 3 {
             // The log may grow if the workers or the deletes have freed enough.
             takeRoom(and: Self.reserve / 16)
             try table.deleteItemsBesideStream()
