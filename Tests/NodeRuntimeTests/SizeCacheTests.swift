@@ -6,16 +6,18 @@ import NodeMetrics
 import RedisCommands
 import RowGroups
 import Synchronization
-import TableEngine
+import TableItems
 import Testing
 
 @testable import NodeRuntime
+@testable import TableEngine
 
-/// Has seven keys in database 3, and holds each request for tables.
+/// Has seven keys in database 3, and holds each request for tables but not for streams.
 private final class SlowData: GroupService, TableService {
     private let held = Mutex<[@Sendable (TableOutcome) -> Void]>([])
 
     let isDown = Atomic(false)
+    let streams = Mutex<[StreamSize]>([])
 
     var heldCount: Int { held.withLock { $0.count } }
 
@@ -34,6 +36,7 @@ private final class SlowData: GroupService, TableService {
     func perform(
         _ request: TableRequest, on eventLoop: any EventLoop, completion: @escaping @Sendable (TableOutcome) -> Void
     ) {
+        if case .stream = request { return completion(.success(.stream(.sizes(streams.withLock { $0 })))) }
         held.withLock { $0.append(completion) }
     }
 }
@@ -75,6 +78,28 @@ private final class SlowData: GroupService, TableService {
         cache.refresh()
         #expect(cache.current.map(\.name) == ["3"])
         data.answer(.failure(.noRoom))
+    }
+
+    @Test func `the streams of a table are summed, and a backlog shows among any number of tables`() {
+        func size(of table: String, log: UInt64? = 100, outbox: UInt64 = 0) -> StreamSize {
+            let key = KeySchema(partition: [], sort: [])
+            let stream = TableStream(
+                name: StreamName(table: table, label: 1), id: 1, view: .keysOnly, key: key, sharding: .standard,
+                phase: .disabled)
+            return StreamSize(stream: stream, log: log.map { LogExtent(end: $0, recordCount: 1) }, outboxBytes: outbox)
+        }
+        let names: [String] = (10...99).map { "t\($0)" }
+        let further = [size(of: "t10"), size(of: "t50", log: nil, outbox: 7), size(of: "gone", log: 900)]
+        data.streams.withLock { $0 = names.map { size(of: $0) } + further }
+        let cache = SizeCache(groups: data, tables: data, meters: meters, on: EmbeddedEventLoop())
+        cache.refresh()
+        data.answer(.success(.names(names)))
+        data.answer(.failure(.noRoom))
+        let kept = cache.current.filter { $0.outboxBytes != nil }
+        #expect(kept.count == 2 * DataUsage.tableLimit)
+        #expect(kept.filter { $0.streamBytes == 200 }.map(\.name) == ["t10"])
+        #expect(kept.filter { $0.outboxBytes == 7 }.map(\.streamBytes) == [nil])
+        #expect(kept.filter { $0.deleted == true }.map(\.name) == ["gone"])
     }
 
     @Test func `what cannot be measured stays, without a size`() {
