@@ -30,6 +30,11 @@ struct SelectTests {
         #expect(try select(" WHERE \(many)", limit: 9) == "a4 b4")
     }
 
+    @Test func anEmptyLastRangeDoesNotEndThePagesEarly() throws {
+        #expect(try select(" WHERE p = 'a' AND (c < 4 OR c > 8) AND c < 5", limit: 2) == "a1 a2|a3")
+        #expect(try select(" WHERE p = 'a' AND (c < 0 OR c > 1) AND c > 0 ORDER BY c DESC", limit: 2) == "a4 a3|a2")
+    }
+
     @Test func itemsComeInTheirOrderOrNotAtAll() throws {
         #expect(try select(" WHERE p = 'b' AND c IN [1, 3, 4] ORDER BY c DESC", limit: 2) == "b4 b3|b1")
         #expect(try select(" WHERE p IN ['a', 'c'] AND c < 3 ORDER BY p DESC, c", limit: 3) == "c1 c2 a1|a2")

@@ -63,7 +63,8 @@ struct SelectCall: Sendable {
     /// Returns whether the ranges end with a key, which saves an empty page. The keys of an index are not unique.
     private func ends(at last: Item, in schema: KeySchema) throws(TableError) -> Bool {
         guard source.indexName == nil, let (parts, isReversed) = try request.statement.ranges(in: schema),
-            let key = schema.key(of: last), let part = parts.last, part.partition == key.partition
+            let key = schema.key(of: last), let part = parts.last, part.partition == key.partition,
+            part.sort.contains(key.sort)
         else { return false }
         let rest = part.sort.after(key.sort, isReversed: isReversed)
         return schema.sort.isEmpty || !rest.contains(rest.start)
