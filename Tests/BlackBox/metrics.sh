@@ -110,6 +110,7 @@ accepts call UpdateTimeToLive orders '"TimeToLiveSpecification":{"Enabled":true,
 for table in orders orders missing; do
     accepts call PutItem "$table" '"Item":{"id":{"S":"a"}},"ConditionExpression":"attribute_not_exists(id)"'
 done
+accepts call BatchExecuteStatement missing '"Statements":[{"Statement":"SELECT * FROM missing"}]'
 # A later scrape would not show a label for the missing table, because each measurement removes such labels.
 expect 1 toystore_table_calls_total '== 2'
 accepts resp $((ports[1] + 3)) 'SELECT 2' 'RPUSH jobs a b' 'EXPIRE jobs 9999' 'INCR jobs'
@@ -124,7 +125,7 @@ accepts shows '"items" : 1,' databases --json
 accepts shows '^size +[0-9]+ B$' explain --atomic-db 2
 accepts shows ' 0 gets/s, 0 puts/s' top
 expect '1 2 3' "$of_keys" "== $before"
-expect '1 2 3' toystore_table_requests_total '== 5'
+expect '1 2 3' toystore_table_requests_total '== 6'
 expect '1 2 3' toystore_table_calls_total '== 2'
 expect 1 'toystore_table_calls_total.table="orders",outcome="error"' '== 1'
 expect '1 2 3' 'toystore_database_commands_total.database="2"' '== 3'

@@ -51,7 +51,7 @@ package struct DynamoAPI: Sendable {
                     pass?.finish(reading: reply.body.readableBytes)
                     let tablesExist: Bool =
                         switch outcome {
-                        case .success(.performed): true
+                        case .success(.performed(let tables, _)): tables.count == call.accesses.count
                         case .success(.stream(.page(let stream, _))): stream.phase == .enabled
                         default: false
                         }
