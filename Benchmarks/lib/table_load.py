@@ -17,10 +17,10 @@ WRITES = (*FILLS, "put", "PutItem", "UpdateItem", "TransactWriteItems")
 SECONDS_UNTIL_COMPACTION = 12
 
 
-def read_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__)
+def read_options(description: str, operations: tuple[str, ...]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("protocol", choices=("dynamodb", "postgresql"))
-    parser.add_argument("operation", choices=("idle", *ITEMS_READ, *WRITES), help="BatchWriteItem fills the table")
+    parser.add_argument("operation", choices=operations)
     parser.add_argument("ports", type=int, nargs="+", help="of all servers; PostgreSQL's primary is the first")
     parser.add_argument("--table", default="items")
     parser.add_argument("--size", type=int, default=100, help=f"the items in use; to fill, a multiple of {BATCH}")
@@ -98,7 +98,7 @@ def measure_idle(options: argparse.Namespace) -> dict[str, float]:
 
 if __name__ == "__main__":
     PROTOCOLS.update(dynamodb=DynamoDB, postgresql=postgresql.PostgreSQL)
-    Table.options = given = read_options()
+    Table.options = given = read_options(f"{__doc__} BatchWriteItem fills the table.", ("idle", *ITEMS_READ, *WRITES))
     if given.operation == "idle":
         print(json.dumps(measure_idle(given)))
     else:
