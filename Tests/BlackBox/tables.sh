@@ -21,7 +21,7 @@ prints ConditionalCheckFailedException dynamodb "${put[@]}"
 
 clients use || fail "a check has failed" n1.log
 prints '^31$' dynamodb scan --table-name orders --page-size 7 --query Count
-prints '^things .* 1\.9 MiB +- +score$' "$toystore" tables
+prints '^things .* 1\.9 MiB( +-){4} +score$' "$toystore" tables
 prints '^toystore_table_invocation_collisions_total [1-9]' curl -s "$(url 2)/metrics"
 prints '^toystore_table_requests_total\{operation="GetRecords",result="ok"\} [1-9]' curl -s "$(url 2)/metrics"
 says n2 'collision of invocation IDs.*things' 10
