@@ -24,6 +24,7 @@ struct SelectTests {
         #expect(try select(" WHERE p IN ['c', 'x', 'a', 'a'] AND c > 1 AND 4 > c", limit: 3) == "a2 a3 c2|c3")
         #expect(try select(" WHERE p = 'a' AND c IN [1, 4] OR p = 'b' AND c = 2", limit: 1) == "a1|a4|b2")
         #expect(try select(" WHERE p = 'a' AND (c <= 2 OR c BETWEEN 2 AND 3)") == "a1 a2 a3")
+        #expect(try select(" WHERE p = 'a' AND (c <= 3 OR c = 2)") == "a1 a2 a3")
         #expect(try select(" WHERE p = 'a' AND c < 2 AND c > 3", limit: 1) == "")
         #expect(try select(" WHERE p = 'a' AND w = 4", limit: 3) == "|a4")
         let many = "c IN \(Array(4..<90)) AND p IN ['a', 'b']"
@@ -39,6 +40,7 @@ struct SelectTests {
         #expect(try select(" WHERE p = 'b' AND c IN [1, 3, 4] ORDER BY c DESC", limit: 2) == "b4 b3|b1")
         #expect(try select(" WHERE p IN ['a', 'c'] AND c < 3 ORDER BY p DESC, c", limit: 3) == "c1 c2 a1|a2")
         #expect(try select(".local WHERE p = 'a' AND w < 3 ORDER BY g ASC") == "a2 a1")
+        #expect(try select(".local WHERE p = 'a' AND c <= 2", limit: 1) == "a2||a1||")
         client.rejects([
             "SELECT * FROM books ORDER BY p": "needs a WHERE",
             "SELECT * FROM books WHERE p = 'a' ORDER BY v": "follow the key",

@@ -70,6 +70,16 @@ struct StatementBatchTests {
                 list(add, select(2)): "both read and write", list(add, add): "multiple operations",
                 list(add, "DROP"): "TransactStatements[1]", list(add + " RETURNING ALL NEW *"): "RETURNING",
                 list("SELECT * FROM books"): "primary key",
+                list("SELECT * FROM books.other WHERE p = 'a' AND c = 1"): "primary key",
             ], after: "Transact")
+    }
+
+    @Test func eachStatementOfARetriedBatchHasItsOwnReceipt() {
+        for isRetry in [false, true] {
+            (client.origin.invocation, client.origin.isRetry) = ("one", isRetry)
+            client.expect(
+                batch, list(add + " RETURNING MODIFIED NEW *", insert(2)),
+                "Responses:[{TableName:'books',Item:{v:{N:'1'}}},{TableName:'books'}]")
+        }
     }
 }

@@ -205,5 +205,31 @@ import Testing
         }
         let definition = String(decoding: try CopyJSON.definition(packed: table.packed), as: UTF8.self)
         #expect(definition.contains("books") && !definition.contains("Stream"))
+        #expect(try #require(try PinnedTables.definition(in: table.packed)).schema.stream == nil)
+    }
+
+    @Test func `a purge needs the grant to write, and sizes leave out what the caller may not see`() throws {
+        _ = try StreamReader(client)
+        client.expect("CreateTable", "\(Client.table()),TableName:'hidden',\(StreamReader.enabling())", "…")
+        client.origin.offersDrafts = true
+        #expect(try client.call("PurgeStreams", "").accesses == [DynamoCall.Access(table: "books", writes: true)])
+        #expect(client.send("MeasureStreams", "").fields("TableName") == ["books"])
+    }
+
+    @Test func `a closed shard has a next iterator until its last record`() throws {
+        let reader = try StreamReader(client)
+        reader.put(1, 2)
+        reader.disable()
+        let first = try reader.page(reader.iterator() + ",Limit:1")
+        #expect(try reader.read(following: first).changedBooks == [2])
+    }
+
+    @Test(arguments: [("books", "other"), ("other", "books")])
+    func `a transaction gives a stream only the changes of its table`(first: String, second: String) throws {
+        let reader = try StreamReader(client)
+        client.expect("CreateTable", "\(Client.table()),TableName:'other',\(StreamReader.enabling())", "…")
+        let puts = [first, second].map { "{Put:{TableName:'\($0)',Item:\(book($0 == "books" ? 1 : 2))}}" }
+        client.expect("TransactWriteItems", "TransactItems:[\(puts.joined(separator: ","))]")
+        #expect(try reader.read().changedBooks == [1])
     }
 }

@@ -50,4 +50,11 @@ import Testing
         streams.run(8)
         #expect(copy.skipped == streams.written)
     }
+
+    @Test func `each record has its own attempts`() {
+        let copy = TriggerCopy(on: streams) { ($0.attemptLimit, $0.batchSize) = (2, 1) }
+        copy.answer(.failed(""), .returned(failures: []), .failed(""))
+        streams.run(3)
+        #expect(copy.batches == [[0], [0], [1], [1], [2], [3]] && copy.skipped.isEmpty)
+    }
 }

@@ -82,4 +82,17 @@ import Testing
         #expect(
             (found.position, found.gaps, found.holder) == (TriggerPosition(stream: 10, record: 20), 3, "host pid 7 ab"))
     }
+
+    @Test func `a slow renewal counts from when it was sent`() {
+        let copy = TriggerCopy(on: streams)
+        copy.runTime = .seconds(40)
+        streams.run(1)
+        copy.port.disturb = { $0.delay = .seconds(4) }
+        streams.run(2)
+        copy.cutOff()
+        streams.run(10)
+        #expect(copy.function.isRunning)
+        streams.run(1)
+        #expect(!copy.function.isRunning)
+    }
 }

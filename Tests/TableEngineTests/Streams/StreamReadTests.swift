@@ -149,4 +149,16 @@ import Testing
         #expect(try swap("1", nil) == .checkpoint(nil))
         #expect(try rig.rows(.checkpoint).isEmpty)
     }
+
+    @Test func `a group with too many checkpoints refuses only new ones`() throws {
+        try shop.ask(.swapCheckpoint(table: "t", name: "a", old: nil, new: bytes("1")))
+        _ = try rig[StreamCheckpoint.group(of: "t")].run { rows in
+            for number in 1..<StreamCheckpoint.countLimit {
+                try rows.set(RowKeys.key(.checkpoint, UInt64(number)), to: bytes("x"))
+            }
+        }
+        let next = bytes("2")
+        #expect(throws: TableFailure.self) { try shop.ask(.swapCheckpoint(table: "t", name: "b", old: nil, new: next)) }
+        #expect(try shop.ask(.swapCheckpoint(table: "t", name: "a", old: bytes("1"), new: next)) == .checkpoint(next))
+    }
 }

@@ -206,4 +206,16 @@ import Testing
         #expect(try rig.shop.phases() == [.disabled])
         #expect(try Dictionary(grouping: rig.shop.notes(), by: \.key) == Dictionary(grouping: expected, by: \.key))
     }
+
+    @Test func `a small note does not take the place of one that is too large to be handed over`() throws {
+        let rig = StreamRig(shards: 1) { $0.carriedNoteBytes = 60 }
+        let texts = ["p=a v=" + String(repeating: "v", count: 100), "p=b"]
+        rig.shop.write(texts.map(put))
+        #expect(try rig.shop.notes() == texts.map(ChangeNote.insert))
+    }
+
+    @Test func `steady writes do not need the upkeep to empty their outbox`() {
+        let rig = StreamRig(shards: 1) { ($0.outboxBytes, $0.noteBatchBytes) = (100, 50) }
+        for number in 0..<20 { #expect(rig.shop.write([put("p=k\(number)")]) == "written") }
+    }
 }
