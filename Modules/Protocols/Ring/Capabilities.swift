@@ -94,6 +94,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 extension Capabilities {
     /// Releases up to 0.3 split a version at dots and hyphens, so the metadata has neither.
     private static let marker = "caps"
+    /// The software version of this build on disks that are declared encrypted.
+    package static let encryptedVersion: String = own.union(.encryptedDisks).announcement(by: Release.version)
 
     /// Reads the capabilities of a software version, including those that this build does not know. Text that is not a
     /// version implies none, and other build metadata announces none.
@@ -101,6 +103,10 @@ extension Capabilities {
         // Each view asks this for every member, and nearly all of them run this build.
         guard version != Member.ownSoftwareVersion else {
             self = .own
+            return
+        }
+        guard version != Self.encryptedVersion else {
+            self = Self.own.union(.encryptedDisks)
             return
         }
         self = Self.implied(by: version)

@@ -201,8 +201,8 @@ struct NodeStartRunner {
         record.respPort = UInt16(clamping: configuration.respPort ?? 0)
         record.zone = configuration.zone
         record.weight = configuration.weight
-        let capabilities: Capabilities = configuration.disksAreEncrypted ? [.own, .encryptedDisks] : .own
-        record.softwareVersion = capabilities.announcement(by: Release.version)
+        record.softwareVersion =
+            configuration.disksAreEncrypted ? Capabilities.encryptedVersion : Member.ownSoftwareVersion
     }
 
     private func newRecord(_ state: MemberState, _ ring: RingConfiguration) throws(StartFailure) -> Member {
