@@ -38,7 +38,7 @@ import Testing
 
     @Test(arguments: [
         "", "null", "done\n", "{}", #"{"batchItemFailures": [ ]}"#, #"{"batchItemFailures":null}"#,
-        #"{"item":{"batchItemFailures":1}}"#,
+        #"{"item":{"batchItemFailures":1}}"#, #"INSERT {'batchItemFailures': {'S': 'batchItemFailures'}}"#,
     ])
     func `output without failures is a success`(_ output: String) {
         #expect(LambdaFormat.outcome(of: Array(output.utf8)) == Self.success)

@@ -21,12 +21,15 @@ enum LambdaFormat {
         return Array(JSONSlice(members: [("Records", list)]).bytes) + [UInt8(ascii: "\n")]
     }
 
-    /// Judges the output of a function that has returned. It need not be JSON, unless it mentions the failures.
+    /// Judges the output of a function that has returned. It need not be JSON, unless it has a list of failures.
     static func outcome(of output: [UInt8]) -> DeliveryOutcome {
         guard output.count <= responseByteLimit else { return .failed("its output has more than 6 MiB") }
         let response: JSONSlice = JSONSlice(bytes: output[...])
         guard let members = response.members else {
-            guard output.firstRange(of: Array(failuresName.utf8)) != nil else { return .returned(failures: []) }
+            // The bare name may come from an item that the function has printed.
+            let ignored: Set<UInt8> = Set(" \t\r\n\"'\\".utf8)
+            let bare: [UInt8] = output.filter { !ignored.contains($0) }
+            guard bare.firstRange(of: Array("\(failuresName):[".utf8)) != nil else { return .returned(failures: []) }
             return .failed("its output mentions \(failuresName), but is not one JSON object: log to the standard error")
         }
         var failures: [UInt64] = []

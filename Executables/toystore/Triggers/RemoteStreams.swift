@@ -72,11 +72,19 @@ struct RemoteStreams: Sendable {
         do {
             reply = try await members.call("GetShardIterator", given)
         } catch {
-            // The request is valid unless the stream has lost its end, and has not reached the position again.
-            if case .refused = error { throw .trimmed }
+            // A stream that has lost its end refuses the position. No other refusal may move a trigger.
+            if case .refused = error, try await end(of: start.stream) < start.record { throw .trimmed }
             throw error
         }
         return try required(reply["ShardIterator"])
+    }
+
+    private func end(of stream: UInt64) async throws(StreamFailure) -> UInt64 {
+        let given: [(String, JSONSlice?)] = [("StreamArn", arn(of: stream)), ("WithExtent", JSONSlice("true"))]
+        let reply: JSONSlice = try await members.call("DescribeStream", given)
+        // An empty stream does not have a valid number.
+        let latest: String = try required(reply["StreamDescription"]?["LatestSequenceNumber"]?.string)
+        return SequenceNumber(text: latest)?.position ?? 0
     }
 
     private func arn(of stream: UInt64) -> JSONSlice {
