@@ -150,6 +150,17 @@ import Testing
         #expect(try rig.rows(.checkpoint).isEmpty)
     }
 
+    @Test func `one table cannot take all checkpoints of its group`() throws {
+        func add(_ name: String, to table: String) throws -> StreamAnswer {
+            try shop.ask(.swapCheckpoint(table: table, name: name, old: nil, new: bytes("1")))
+        }
+        for number in 0..<100 { _ = try add("n\(number)", to: "t") }
+        #expect(throws: TableFailure.self) { try add("more", to: "t") }
+        let names = (0..<200).map { "t\($0)" }
+        let neighbour = try #require(names.first { StreamCheckpoint.group(of: $0) == StreamCheckpoint.group(of: "t") })
+        #expect(try add("more", to: neighbour) == .checkpoint(bytes("1")))
+    }
+
     @Test func `a group with too many checkpoints refuses only new ones`() throws {
         try shop.ask(.swapCheckpoint(table: "t", name: "a", old: nil, new: bytes("1")))
         _ = try rig[StreamCheckpoint.group(of: "t")].run { rows in

@@ -6,8 +6,9 @@ import TableItems
 package struct StreamCheckpoint: Equatable, Sendable {
     /// The most that a name and its value may have together.
     package static let byteLimit: Int = 1024
-    /// The most checkpoints in one group.
+    /// The most checkpoints in one group, and of one table, whose readers must not crowd out those of others.
     static let countLimit: Int = 1000
+    static let tableLimit: Int = 100
 
     package let name: String
     package let value: ByteBuffer
@@ -54,6 +55,9 @@ struct SwapCheckpoint: Step {
         }
         guard name.utf8.count + new.readableBytes <= StreamCheckpoint.byteLimit else {
             throw GroupFailure(.invalid, "the position of a trigger has more than \(StreamCheckpoint.byteLimit) bytes")
+        }
+        if stored == nil, try context.rows.count(in: StreamCheckpoint.keys(of: table)) >= StreamCheckpoint.tableLimit {
+            throw GroupFailure(.invalid, "the table has \(StreamCheckpoint.tableLimit) triggers: remove unused ones")
         }
         if stored == nil, try context.rows.count(in: RowKeys.all(.checkpoint)) >= StreamCheckpoint.countLimit {
             throw GroupFailure(.invalid, "the cluster keeps the positions of too many triggers: remove unused ones")
