@@ -80,7 +80,7 @@ for index in 1 2 3; do
     ((index != 2)) || prints '"oneInstant" : false' "$new/toystore" backup mixed --json
     ((index != 2)) || prints 'n3 runs a release' enable_stream
     ((index != 2)) || refused 3 'n3 runs a release' "$new/toystore" streams
-    ((index != 2)) || succeeds "$new/toystore" repair --lost
+    ((index != 2)) || refused 3 'n3 runs a release' "$new/toystore" repair --lost
 done
 
 touch finish
