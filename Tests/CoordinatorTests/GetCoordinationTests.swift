@@ -144,6 +144,14 @@ import Testing
         #expect(get.receive(Copies.new, from: 1) == GetStep(reply: .found(Copies.new)))
     }
 
+    @Test func `PR counts new owners if it must, and then waits for the holders that may have an earlier write`() {
+        var get = coordination(World(extras: 2, holders: [0, 3, 4]), 1, primaries: 2, reach: .enough(first: 0))
+        #expect(get.begin() == GetStep(ask: [0, 1, 2, 3, 4]))
+        #expect(get.receive(nil, from: 0) == GetStep())
+        #expect(get.receive(nil, from: 1) == GetStep())
+        #expect(get.receive(Copies.new, from: 3) == GetStep(reply: .found(Copies.new)))
+    }
+
     @Test func `a failed or silent replica gets a fallback, whose early empty answer displaces no holder`() {
         var get = coordination(World(fallbacks: 2))
         #expect(get.begin() == GetStep(ask: [0, 1, 2]))

@@ -48,6 +48,9 @@ struct GetRun {
 
     private var outstanding: PositionSet { asked - answered - failed }
 
+    private var realHolders: Int { world.holders(forPrimaries: required.primaries) }
+    private var asksOwners: Bool { required.owners + realHolders > 0 }
+
     /// The events that can happen next; none once the run has finished.
     var enabled: [Event] {
         guard !isFinished else { return [] }
@@ -58,7 +61,7 @@ struct GetRun {
     /// Returns which of the reachable replicas are asked first: all, or the shortest prefix of the order of preference
     /// that has enough holders and owners.
     private func first(of reachable: PositionSet) -> PositionSet {
-        guard case .enough(let own) = reach, required.owners == 0 else { return reachable }
+        guard case .enough(let own) = reach, !asksOwners else { return reachable }
         let order = reachable.sorted { left, right in
             left == own ? right != own : right == own ? false : left < right
         }
@@ -71,13 +74,15 @@ struct GetRun {
 
     mutating func begin() {
         let step = coordination.begin()
-        let reachable = (required.owners > 0 ? map.replicas : map.holders) & map.reachable
+        let reachable = (asksOwners ? map.replicas : map.holders) & map.reachable
         let available = Array(map.fallbacks & map.reachable)
         let silent = (map.holders - reachable).count
         let standIns = world.isSloppy ? PositionSet(Array(available.prefix(silent))) : []
         let counted = (reachable & map.holders).count + (world.isSloppy ? available.count : 0)
         let owners = (reachable & map.owners).count
-        if min(counted, map.holders.count) < leastAnswers || owners < max(required.owners, required.primaries) {
+        if min(counted, map.holders.count) < leastAnswers || owners < max(required.owners, required.primaries)
+            || (reachable & map.holders).count < realHolders
+        {
             guard case .unavailable(let required, let available)? = step.reply else {
                 Issue.record("\(self): must fail at once, but returned \(step)")
                 return
@@ -187,11 +192,13 @@ struct GetRun {
 
     private var isAnswerable: Bool {
         counted >= neededAnswers && ownersAnswered >= required.owners && ownersAnswered >= required.primaries
+            && (answered & map.holders).count >= realHolders
     }
 
     private var shortfall: (Int, Int) {
-        counted < neededAnswers
-            ? (neededAnswers, counted) : (max(required.owners, required.primaries), ownersAnswered)
+        let owners = max(required.owners, required.primaries)
+        if counted < neededAnswers { return (neededAnswers, counted) }
+        return ownersAnswered < owners ? (owners, ownersAnswered) : (realHolders, (answered & map.holders).count)
     }
 
     private var stale: PositionSet {

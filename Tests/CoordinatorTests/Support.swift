@@ -31,6 +31,11 @@ struct World: CustomStringConvertible {
         ReplicaMap(owners: PositionSet(first: owners), holders: holders, fallbacks: fallbacks, reachable: reachable)
     }
 
+    /// A PR that needs new owners needs as many holders as an R of its size.
+    func holders(forPrimaries count: Int) -> Int {
+        (holders & reachable).count { $0 < owners } < count ? QuorumRequirement.read(count, self).holders : 0
+    }
+
     var description: String {
         "\(owners) owners, holders \(holders), fallbacks \(fallbacks), reachable \(reachable), "
             + (isSloppy ? "sloppy" : "strict")

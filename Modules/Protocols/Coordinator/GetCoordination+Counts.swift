@@ -9,8 +9,11 @@ extension GetCoordination {
     /// The number of owners and holders together that have to answer, and to have the result.
     private var requiredReplicas: Int { writesBack ? requirement.replicas : 0 }
 
+    /// The number of holders for which no fallback can stand in.
+    private var requiredHolders: Int { requirement.holdersBesideNewOwners(in: map) }
+
     /// Whether the owners that do not hold the partition yet are asked too.
-    var asksOwners: Bool { requirement.owners > 0 || requiredReplicas > 0 }
+    var asksOwners: Bool { requirement.owners > 0 || requiredReplicas > 0 || requiredHolders > 0 }
 
     /// The holders, and owners if their answers count, that have not answered; during a write-back, those that are not
     /// known to have the result. If no replica was asked, those that cannot be reached.
@@ -48,6 +51,10 @@ extension GetCoordination {
         let (required, owners) = (max(requirement.owners, requirement.primaries), (replicas & map.owners).count)
         if owners < required {
             return (required, owners)
+        }
+        let holders = (replicas & map.holders).count
+        if holders < requiredHolders {
+            return (requiredHolders, holders)
         }
         return replicas.count < requiredReplicas ? (requiredReplicas, replicas.count) : nil
     }

@@ -68,6 +68,11 @@ public struct QuorumRequirement: Hashable, Sendable {
             replicas: together(map, wanted: wanted))
     }
 
+    /// Returns how many holders PR needs as well if it has to count owners that may lack earlier writes, and else 0.
+    package func holdersBesideNewOwners(in map: ReplicaMap) -> Int {
+        (map.owners & map.holders & map.reachable).count < primaries ? Self.among(map, wanted: primaries) : 0
+    }
+
     private static func together(_ map: ReplicaMap, wanted: Int) -> Int {
         guard map.replicas != map.holders, 2 * wanted > map.owners.count else { return 0 }
         return wanted + map.replicas.count - map.owners.count

@@ -170,7 +170,7 @@ extension RequestShard {
         case .found(let object): .found(object)
         case .absent: .absent
         case .unavailable(let required, let available)
-        where (work.coordination.missing - work.coordination.damaged).isEmpty:
+        where !work.coordination.damaged.isEmpty && (work.coordination.missing - work.coordination.damaged).isEmpty:
             // Every replica that did not answer has a damaged copy, so waiting does not help.
             .failed(
                 .storage(
