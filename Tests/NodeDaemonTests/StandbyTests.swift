@@ -40,7 +40,7 @@ extension ServedNode {
     }
 
     /// Gives a key a value, or removes it. All values have the same dot at their source.
-    fileprivate func merge(_ text: String?, for key: String, at point: Int) async throws -> ApplyAnswer {
+    fileprivate func merge(_ text: String?, for key: String, in pass: Int) async throws -> ApplyAnswer {
         let frame = try await rpc(.backup) { BackupRequest(.describe, to: .zero).encode(into: &$0) }
         var payload = frame.payload
         guard case .cluster(let cluster) = try BackupResponse(decoding: &payload) else {
@@ -54,7 +54,7 @@ extension ServedNode {
         }
         let entry = TransferEntry(key: ByteBuffer(string: key), object: object)
         let request = BackupRequest(.merge([entry], readUnder: nil), to: cluster.reporter)
-        return try await ask(.follow(.mergeKeys(request), point: point))
+        return try await ask(.follow(.mergeKeys(request), pass: pass))
     }
 }
 
@@ -88,12 +88,12 @@ extension ServedNode {
             #expect(try await node.ask(.findData) == .names([]))
             try await node.advance(to: .standby)
             try await node.edit { $0.begin(.init(number: 1, time: 1)) }
-            for key in ["a", "b", "c"] { #expect(try await node.merge("1", for: key, at: 1) == .merged(.done)) }
+            for key in ["a", "b", "c"] { #expect(try await node.merge("1", for: key, in: 3) == .merged(.done)) }
             try await node.edit { $0.finish() }
             try await node.edit { $0.begin(.init(number: 2, time: 2)) }
-            #expect(try await node.merge("41", for: "a", at: 2) == .merged(.done))
-            #expect(try await node.merge(nil, for: "b", at: 2) == .merged(.done))
-            let listed = try await node.ask(.follow(.listKeys(RangeRequest()), point: 2))
+            #expect(try await node.merge("41", for: "a", in: 4) == .merged(.done))
+            #expect(try await node.merge(nil, for: "b", in: 4) == .merged(.done))
+            let listed = try await node.ask(.follow(.listKeys(RangeRequest()), pass: 4))
             guard case .keys(.range(let page)) = listed else { throw ApplyFailure(.refused, "\(listed)") }
             #expect(page.entries.map { String(buffer: $0.key) } == ["a", "b", "c"])
             #expect(try await node.ask(.findData) != .names([]))
@@ -101,7 +101,7 @@ extension ServedNode {
             try await node.edit { $0.isPromoted = true }
             try await node.advance(to: .promoted)
 
-            #expect(try await node.merge("late", for: "b", at: 2) != .merged(.done))
+            #expect(try await node.merge("late", for: "b", in: 4) != .merged(.done))
             #expect(try await node.embedded.increment("a") == 42)
             #expect(try await node.embedded.increment("b") == 1)
             try await node.embedded.put("new", for: "c")

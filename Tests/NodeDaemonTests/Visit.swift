@@ -136,7 +136,7 @@ extension Visit {
         backup(.merge([], readUnder: nil), .init(.restore, of: .all)),
         backup(.quarantine([]), .init(.restore, of: .all)),
         apply(.readRecord, .init(.restore, of: .all)),
-        apply(.follow(.listTables, point: 1), .init(.restore, of: .all)),
+        apply(.follow(.listTables, pass: 1), .init(.restore, of: .all)),
         apply(.claim(archive: 1, nil), .init(.restore, of: .all)),
         apply(.promote, .init(.commit)),
         apply(.logbook(.orderBase), .init(.commit)),

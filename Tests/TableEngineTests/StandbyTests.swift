@@ -13,9 +13,9 @@ import Testing
     }
 
     /// Returns the request that gives some keys their items, or removes those that have none.
-    private func change(_ names: [String], to items: [String: Item], at point: UInt64) throws -> StandbyRequest {
+    private func change(_ names: [String], to items: [String: Item], at pass: UInt64) throws -> StandbyRequest {
         let changes: [StandbyRequest.Change] = names.map { (key: key($0), value: items[$0]?.packed) }
-        return .change(try shop.table().definition, changes.sorted { $0.key.precedes($1.key) }, point: point)
+        return .change(try shop.table().definition, changes.sorted { $0.key.precedes($1.key) }, pass: pass)
     }
 
     /// Returns `nil` if the request fails.
@@ -24,15 +24,15 @@ import Testing
         return answer
     }
 
-    private func draft(_ request: DraftRequest, at point: UInt64) -> DraftAnswer? {
-        let outcome = shop.tables.perform(.standby(.draft(request, point: point)))
+    private func draft(_ request: DraftRequest, at pass: UInt64) -> DraftAnswer? {
+        let outcome = shop.tables.perform(.standby(.draft(request, pass: pass)))
         guard case .success(.draft(let answer)) = outcome else { return nil }
         return answer
     }
 
-    private func fill(_ text: String, at point: UInt64) throws -> DraftName {
-        guard case .begun(let name) = draft(.begin(try shop.table().definition), at: point) else { throw Shop.fault }
-        #expect(draft(.load(name, [item(text)]), at: point) == .done)
+    private func fill(_ text: String, at pass: UInt64) throws -> DraftName {
+        guard case .begun(let name) = draft(.begin(try shop.table().definition), at: pass) else { throw Shop.fault }
+        #expect(draft(.load(name, [item(text)]), at: pass) == .done)
         return name
     }
 
@@ -48,22 +48,22 @@ import Testing
     }
 
     @Test(arguments: 0..<12)
-    func `interrupted, concurrent and late followers leave the items and entries of the last point`(seed: Int) throws {
+    func `interrupted, concurrent and late followers leave the items and entries of the last pass`(seed: Int) throws {
         var generator = SeededGenerator(seed: UInt64(seed))
         var oracle: [String: Item] = [:]
         var sent: [(request: GroupRequest, group: ByteBuffer)] = []
         func repeatOldStep() {
             if let old = sent.randomElement(using: &generator) { _ = shop.tables.run(old.request, on: old.group) }
         }
-        for point: UInt64 in 1...8 {
+        for pass: UInt64 in 1...8 {
             let names: [String] = (0..<8).filter { _ in generator.chance(1, in: 2) }.map { "k\($0)" }
             for name in names {
                 // A number does not fit the index.
                 let colour = ["", "c=red", "c=blue", "c=green", "c=7"][Int(generator.below(5))]
                 let expiry = ["", "t=1800000001", "t=1800000002"][Int(generator.below(3))]
-                oracle[name] = generator.chance(1, in: 4) ? nil : item("p=\(name) v=\(point % 2) \(colour) \(expiry)")
+                oracle[name] = generator.chance(1, in: 4) ? nil : item("p=\(name) v=\(pass % 2) \(colour) \(expiry)")
             }
-            let request = try change(names, to: oracle, at: point)
+            let request = try change(names, to: oracle, at: pass)
             var hasRival = false
             shop.tables.intercept = { step, group in
                 sent.append((step, group))
@@ -76,8 +76,8 @@ import Testing
             }
             let isApplied = (0..<200).contains { _ in perform(request) == .done }
             shop.tables.intercept = { _, _ in nil }
-            #expect(isApplied, "point \(point)")
-            try check(against: oracle, "point \(point)")
+            #expect(isApplied, "pass \(pass)")
+            try check(against: oracle, "pass \(pass)")
             shop.tables.wait(.seconds(60))
         }
         #expect(perform(.close) == .done)
@@ -88,9 +88,9 @@ import Testing
 
     @Test func `large items take several rounds`() throws {
         let names: [String] = (0..<12).map { "k\($0)" }
-        for point: UInt64 in 1...2 {
-            let items = Dictionary(uniqueKeysWithValues: names.map { ($0, largeItem("p=\($0) c=c\(point)")) })
-            #expect(perform(try change(names, to: items, at: point)) == .done)
+        for pass: UInt64 in 1...2 {
+            let items = Dictionary(uniqueKeysWithValues: names.map { ($0, largeItem("p=\($0) c=c\(pass)")) })
+            #expect(perform(try change(names, to: items, at: pass)) == .done)
             #expect(try shop.census() == [.item: 24])
         }
     }
@@ -105,25 +105,25 @@ import Testing
         try check(against: [:], "after the promotion")
     }
 
-    @Test func `a late follower neither replaces nor removes a table that a later point has changed`() throws {
+    @Test func `a late follower neither replaces nor removes a table that a later pass has changed`() throws {
         let name = try fill("p=old", at: 1)
         let items = ["new": item("p=new")]
         #expect(perform(try change(["new"], to: items, at: 2)) == .done)
         #expect(draft(.install(name, itemCount: 1, source: 1) { _ in }, at: 1) == nil)
-        #expect(perform(.remove(table: "t", point: 1)) == nil)
-        try check(against: items, "at point 2")
+        #expect(perform(.remove(table: "t", pass: 1)) == nil)
+        try check(against: items, "at pass 2")
     }
 
     @Test func `settings change in place, but another schema or a removed table needs a load`() throws {
         var table = try shop.table()
         table.settings = bytes("tags")
-        #expect(perform(.change(table.definition, [], point: 1)) == .done)
+        #expect(perform(.change(table.definition, [], pass: 1)) == .done)
         #expect(try shop.table() == table)
         var other = table
         other.schema.expiry = nil
-        #expect(perform(.change(other, [], point: 2)) == .needsLoad)
-        for _ in 0..<2 { #expect(perform(.remove(table: "t", point: 3)) == .done) }
-        #expect(perform(.change(table, [], point: 4)) == .needsLoad)
+        #expect(perform(.change(other, [], pass: 2)) == .needsLoad)
+        for _ in 0..<2 { #expect(perform(.remove(table: "t", pass: 3)) == .done) }
+        #expect(perform(.change(table, [], pass: 4)) == .needsLoad)
     }
 
     @Test func `malformed changes are refused`() throws {
@@ -135,7 +135,7 @@ import Testing
         ]
         let table = try shop.table()
         for (place, value) in values.enumerated() {
-            let request = StandbyRequest.change(table, [(key: key("a"), value: value)], point: 1)
+            let request = StandbyRequest.change(table, [(key: key("a"), value: value)], pass: 1)
             #expect(perform(request) == nil, "value \(place)")
         }
         #expect(perform(try change(["a", "a"], to: ["a": item("p=a")], at: 1)) == nil)

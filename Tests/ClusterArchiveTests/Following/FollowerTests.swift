@@ -145,6 +145,19 @@ extension SecondSite {
         try site.expect(point: 3)
     }
 
+    @Test(arguments: [false, true])
+    func `the latest point is loaded anew if its origin is retired while it is applied`(isPromoted: Bool) throws {
+        let site = try SecondSite.stocked()
+        try site.followOnce()
+        site.primary.set("a", to: nil)
+        try site.primary.addPoint(withBases: true)
+        try site.followOnce(dying: true)
+        #expect(try site.record()?.applying?.number == 2)
+        try site.primary.archive.addNote(oldest: 2)
+        if isPromoted { _ = try site.promote() } else { try site.follow(for: .seconds(30)) }
+        try site.expect(point: 2)
+    }
+
     @Test func `a follower outlasts outages of the bucket and of the cluster, and ends at the promotion`() throws {
         let site = try SecondSite.stocked()
         let follower = try site.follow()

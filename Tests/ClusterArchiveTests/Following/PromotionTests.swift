@@ -53,7 +53,7 @@ import Testing
         #expect(throws: FollowFailure.self) { try site.promote() }
         #expect(try site.promote(acceptsLoss: true).record.incompleteness == "the standby has only a part of point 2")
         #expect(site.cluster.ring.role == .promoted)
-        #expect(try site.cluster.failure(of: .follow(.listTables, point: 2)) == .overtaken)
+        #expect(try site.cluster.failure(of: .follow(.listTables, pass: 4)) == .overtaken)
     }
 
     @Test(arguments: [false, true])

@@ -20,6 +20,10 @@ import Testing
     private static let row = ChangedRow(key: ByteBuffer(string: "row"), value: ByteBuffer(string: "value"))
     private static let item = Item([Item.Attribute(ByteBuffer(string: "p"), .string(ByteBuffer(string: "ä")))]).packed
 
+    /// The passes of a first copy at point 1, and of the changes to point 2.
+    private static let first = 3
+    private static let second = 4
+
     private let cluster: IdealStandby
 
     init() throws { cluster = try IdealStandby() }
@@ -30,14 +34,14 @@ import Testing
         return Table(TableSchema(name: name, key: Self.key), settings: settings.packed)
     }
 
-    private func database(_ work: ApplyRequest.DatabaseWork, at point: Int) -> ApplyRequest {
-        .follow(.database(0, work), point: point)
+    private func database(_ work: ApplyRequest.DatabaseWork, at pass: Int) -> ApplyRequest {
+        .follow(.database(0, work), pass: pass)
     }
 
     @Test func `a cluster becomes a standby, is promoted at a whole point, and never follows again`() throws {
         #expect(try IdealStandby(version: "0.3.0").failure(of: .becomeStandby) == .refused)
         #expect(try cluster.failure(of: .promote) == .refused)
-        #expect(try cluster.failure(of: database(.begin, at: 1)) == .refused)
+        #expect(try cluster.failure(of: database(.begin, at: Self.first)) == .refused)
         try cluster.begin(1)
         #expect(try cluster.ask(.readRole) == .role(.standby))
         #expect(try cluster.failure(of: .draft(.begin(table()))) == .refused)
@@ -46,7 +50,7 @@ import Testing
         try cluster.promote()
         #expect(try cluster.ask(.promote) == .role(.promoted))
         #expect(try cluster.failure(of: .becomeStandby) == .refused)
-        #expect(try cluster.failure(of: database(.begin, at: 1)) == .overtaken)
+        #expect(try cluster.failure(of: database(.begin, at: Self.first)) == .overtaken)
         #expect(throws: ApplyFailure.self) { try cluster.edit { $0.isPromoted = false } }
     }
 
@@ -92,9 +96,9 @@ import Testing
         let first = try source.rows()
         try cluster.command("SET stray 1")
         try cluster.begin(1)
-        let draft = try cluster.draft(by: database(.begin, at: 1))
+        let draft = try cluster.draft(by: database(.begin, at: Self.first))
         for work: ApplyRequest.DatabaseWork in [.write(first, draft: draft), .install(draft: draft), .begin] {
-            for _ in 0..<2 { #expect(try cluster.ask(database(work, at: 1)) == .done) }
+            for _ in 0..<2 { #expect(try cluster.ask(database(work, at: Self.first)) == .done) }
         }
         #expect(try cluster.rows() == first)
 
@@ -104,8 +108,8 @@ import Testing
         let removed: [ByteBuffer] = [StandbyMark.key] + first.map(\.key).filter { !second.map(\.key).contains($0) }
         let changes = removed.map { ChangedRow(key: $0, value: nil) } + second.filter { !first.contains($0) }
         try cluster.begin(2)
-        #expect(try cluster.failure(of: database(.install(draft: draft), at: 2)) == .needsLoad)
-        #expect(try cluster.ask(database(.write(changes, draft: nil), at: 2)) == .done)
+        #expect(try cluster.failure(of: database(.install(draft: draft), at: Self.second)) == .needsLoad)
+        #expect(try cluster.ask(database(.write(changes, draft: nil), at: Self.second)) == .done)
         cluster.time = CommonTime(1_900_000_000_000)
         try cluster.step(.expire)
         #expect(try cluster.rows() == second)
@@ -114,18 +118,19 @@ import Testing
         #expect(try cluster.copy(.survey).keyCount == 1)
     }
 
-    enum Overtaking: CaseIterable { case load, promotion, flush, clearing, restore }
+    enum Overtaking: CaseIterable { case load, loadOfSamePoint, promotion, flush, clearing, restore }
 
     private func overtake(by event: Overtaking) throws {
-        if event != .load {
+        if event != .load && event != .loadOfSamePoint {
             try cluster.promote()
             try cluster.command("SET new 1")
         }
         switch event {
-        case .load:
-            try cluster.begin(2)
-            let draft = try cluster.draft(by: database(.begin, at: 2))
-            try cluster.ask(database(.install(draft: draft), at: 2))
+        case .load, .loadOfSamePoint:
+            let record = try cluster.edit { $0.begin(.init(number: event == .load ? 3 : 2, time: 10), anew: true) }
+            let pass = try #require(record.pass)
+            let draft = try cluster.draft(by: database(.begin, at: pass))
+            try cluster.ask(database(.install(draft: draft), at: pass))
         case .promotion: break
         case .flush: try cluster.command("FLUSHDB")
         case .clearing: try cluster.step(.clear)
@@ -135,16 +140,16 @@ import Testing
 
     @Test(arguments: Overtaking.allCases)
     func `a database refuses a write that is overtaken on its way`(event: Overtaking) throws {
-        try cluster.begin(1)
+        for point in 1...2 { try cluster.begin(point) }
         cluster.interlude = {
             do { try overtake(by: event) } catch { Issue.record(error) }
         }
-        #expect(try cluster.failure(of: database(.write([Self.row], draft: nil), at: 1)) == .overtaken)
+        #expect(try cluster.failure(of: database(.write([Self.row], draft: nil), at: Self.second)) == .overtaken)
         let rows = try cluster.rows()
         #expect(!rows.contains(Self.row))
     }
 
-    @Test func `keys are merged under the generation from before the check of their point`() throws {
+    @Test func `keys are merged under the generation from before the check of their pass`() throws {
         try cluster.begin(1)
         cluster.generation = ReapGeneration(5)
         cluster.tables.intercept = { [unowned cluster] _, _ in
@@ -153,9 +158,9 @@ import Testing
         }
         let merge = BackupRequest(
             .merge([TransferEntry(key: Self.row.key, object: Object())], readUnder: nil), to: .zero)
-        #expect(try cluster.ask(.follow(.mergeKeys(merge), point: 1)) == .merged(.done))
-        #expect(try cluster.failure(of: .follow(.mergeKeys(merge), point: 2)) == .overtaken)
-        let removal = Object().reissued(by: ActorID(node: NodeID(high: 7, low: 1), epoch: 1), inRound: 1)
+        #expect(try cluster.ask(.follow(.mergeKeys(merge), pass: Self.first)) == .merged(.done))
+        #expect(try cluster.failure(of: .follow(.mergeKeys(merge), pass: Self.second)) == .overtaken)
+        let removal = Object().reissued(by: ActorID(node: NodeID(high: 7, low: 1), epoch: 1), inRound: 3)
         let entries = [TransferEntry(key: Self.row.key, object: removal)]
         #expect(cluster.merges == [.merge(entries, readUnder: ReapGeneration(5))])
     }
@@ -182,8 +187,8 @@ import Testing
         let works: [ApplyRequest.Work] = [
             .draft(install(drafts[2], over: nil)), .changeTable(table(isProtected: true), []), .removeTable("orders"),
         ]
-        for work in works { #expect(try cluster.ask(.follow(work, point: 1)) == .done) }
-        #expect(try cluster.ask(.follow(.listTables, point: 1)) == .names([]))
+        for work in works { #expect(try cluster.ask(.follow(work, pass: Self.first)) == .done) }
+        #expect(try cluster.ask(.follow(.listTables, pass: Self.first)) == .names([]))
     }
 
     @Test func `malformed definitions and unknown databases are refused`() throws {
@@ -196,7 +201,7 @@ import Testing
         ]
         for table in tables { #expect(try cluster.failure(of: .draft(.begin(table))) == .refused, "\(table)") }
         try cluster.begin(1)
-        #expect(try cluster.failure(of: .follow(.database(1, .begin), point: 1)) == .refused)
+        #expect(try cluster.failure(of: .follow(.database(1, .begin), pass: Self.first)) == .refused)
     }
 
     @Test func `requests survive their encoding, and none of their truncations is accepted`() throws {
@@ -205,7 +210,7 @@ import Testing
             .draft(.load(name, [Self.item])), .draft(.discard(name)), .changeTable(table(), [Self.row]),
             .database(3, .discard(draft: 4)), .listKeys(RangeRequest(start: Self.row.key)),
         ]
-        for request in works.map({ ApplyRequest.follow($0, point: 300) }) {
+        for request in works.map({ ApplyRequest.follow($0, pass: 300) }) {
             var bytes = request.packed
             #expect(try ApplyRequest(packed: bytes) == request)
             while bytes.readableBytes > 0 {

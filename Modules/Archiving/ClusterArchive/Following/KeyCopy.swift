@@ -15,7 +15,7 @@ final class KeyCopy {
 
     init(_ part: PartCopy) {
         self.part = part
-        delivery = KeyDelivery(at: part.point, through: part.link)
+        delivery = KeyDelivery(at: part.pass, through: part.link)
     }
 
     /// Whether a point may have been given up, whose keys a single member can have.
@@ -27,7 +27,7 @@ final class KeyCopy {
         }
         guard needsAllMembers else { return load(then: next) }
         let settled = onSuccess(else: next) { self.load(then: next) }
-        part.link.askEachMember(.follow(.awaitMerges, point: part.point), for: \.asDone, then: settled)
+        part.link.askEachMember(.follow(.awaitMerges, pass: part.pass), for: \.asDone, then: settled)
     }
 
     private func load(then next: @escaping FollowCompletion<Void>) {
@@ -47,7 +47,7 @@ final class KeyCopy {
         let read: (ApplyAnswer) -> ApplyResult<ListedRange> = {
             self.needsAllMembers ? $0.asPageOfAllMembers : $0.asPage
         }
-        part.link.ask(.follow(.listKeys(request), point: part.point), for: read) { [self] result in
+        part.link.ask(.follow(.listKeys(request), pass: part.pass), for: read) { [self] result in
             guard let page = result.value(else: next) else { return }
             cursor = page.next ?? RangeCursor(key: end, changes: nil)
             let surplus = page.entries.filter { !kept.contains($0.key) }.map { ChangedRow(key: $0.key, value: nil) }

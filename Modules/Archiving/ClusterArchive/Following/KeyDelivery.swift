@@ -3,15 +3,15 @@ import GroupSnapshots
 import ReplicaHandoff
 import StateMachines
 
-/// Drives a `RestoreSession` for one point, so that each key reaches a write quorum of the standby.
+/// Drives a `RestoreSession` for one pass, so that each key reaches a write quorum of the standby.
 final class KeyDelivery {
-    private let point: Int
+    private let pass: Int
     private let link: StandbyLink
     /// The session between two batches, which remembers the members that do not answer.
     private var resting: RestoreSession?
 
-    init(at point: Int, through link: StandbyLink) {
-        self.point = point
+    init(at pass: Int, through link: StandbyLink) {
+        self.pass = pass
         self.link = link
     }
 
@@ -76,7 +76,7 @@ final class KeyDelivery {
     }
 
     private func send(_ request: BackupRequest, retries: Int, then next: @escaping (ApplyAnswer) -> Void) {
-        link.port.apply(.follow(.mergeKeys(request), point: point), at: request.member) { [self] answer in
+        link.port.apply(.follow(.mergeKeys(request), pass: pass), at: request.member) { [self] answer in
             guard answer == .merged(.busy), retries > 0 else { return next(answer) }
             link.scheduler.after(link.limits.requests.retryDelay) {
                 self.send(request, retries: retries - 1, then: next)

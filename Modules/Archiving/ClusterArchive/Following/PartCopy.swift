@@ -11,7 +11,7 @@ struct PartCopy {
     let label: ArchiveLabel
     let link: StandbyLink
 
-    var point: Int { plan.target.point.number }
+    var pass: Int { plan.pass }
     var isLoad: Bool { reader.selection.changesAfter == nil }
 
     /// Copies the part from its start.
@@ -59,18 +59,18 @@ struct PartCopy {
     }
 
     private func writeDatabase(_ number: Int, draft: UInt64?, then next: @escaping FollowCompletion<Void>) {
-        forEachBatch(then: next) { link.perform(.database(number, .write($0, draft: draft)), at: point, then: $1) }
+        forEachBatch(then: next) { link.perform(.database(number, .write($0, draft: draft)), at: pass, then: $1) }
     }
 
     private func loadDatabase(_ number: Int, then next: @escaping FollowCompletion<Void>) {
-        link.ask(.follow(.database(number, .begin), point: point), for: \.asDraft) { result in
+        link.ask(.follow(.database(number, .begin), pass: pass), for: \.asDraft) { result in
             guard let begun = result.value(else: next) else { return }
             guard let draft = begun else { return next(.success(())) }
             // Even a success leaves the draft if another follower has installed its own first.
-            let discard = ApplyRequest.follow(.database(number, .discard(draft: draft)), point: point)
+            let discard = ApplyRequest.follow(.database(number, .discard(draft: draft)), pass: pass)
             let ended: FollowCompletion<Void> = { outcome in link.port.apply(discard, at: nil) { _ in next(outcome) } }
             let filled = onSuccess(else: ended) {
-                link.perform(.database(number, .install(draft: draft)), at: point, then: ended)
+                link.perform(.database(number, .install(draft: draft)), at: pass, then: ended)
             }
             writeDatabase(number, draft: draft, then: filled)
         }
@@ -85,21 +85,21 @@ struct PartCopy {
     private func changeTable(then next: @escaping FollowCompletion<Void>) {
         let change: Visit = { rows, done in
             guard let table = definition.value(else: done) else { return }
-            link.perform(.changeTable(table, rows), at: point, then: done)
+            link.perform(.changeTable(table, rows), at: pass, then: done)
         }
         guard plan.isRedefined(reader.part) else { return forEachBatch(then: next, change) }
         change([], onSuccess(else: next) { forEachBatch(then: next, change) })
     }
 
     private func loadTable(then next: @escaping FollowCompletion<Void>) {
-        let source = label.source(of: reader.part.id, at: point)
-        link.ask(.follow(.draft(.findSource(table: reader.part.name)), point: point), for: \.asSource) { result in
+        let source = label.source(of: reader.part.id, at: plan.target.point.number)
+        link.ask(.follow(.draft(.findSource(table: reader.part.name)), pass: pass), for: \.asSource) { result in
             guard let installed = result.value(else: next), let table = definition.value(else: next) else { return }
             guard installed != source else { return next(.success(())) }
             let load = TableLoad(
                 table, from: reader, source: source, replacing: nil, scheduler: link.scheduler,
                 limits: link.limits.requests
-            ) { link.port.apply(.follow(.draft($0), point: point), at: nil, then: $1) }
+            ) { link.port.apply(.follow(.draft($0), pass: pass), at: nil, then: $1) }
             load.run { outcome in
                 switch outcome {
                 case .success: next(.success(()))

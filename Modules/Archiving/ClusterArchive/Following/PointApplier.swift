@@ -56,9 +56,11 @@ final class PointApplier {
         copy = nil
     }
 
+    /// Returns the latest whole point if a pass is left for it. It may be the one whose changes are being applied.
     private func latest(after record: StandbyRecord) -> Point? {
-        let last = (record.applying ?? record.reached)?.number ?? 0
-        guard let point = archive.index.latestWhole, point.number > last else { return nil }
+        guard let point = archive.index.latestWhole, point.number > record.reached?.number ?? 0,
+            StandbyRecord.pass(at: point.number, loadsAll: true) > record.pass ?? 0
+        else { return nil }
         return Point(number: point.number, time: point.time)
     }
 

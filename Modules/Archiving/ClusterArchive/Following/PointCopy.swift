@@ -43,7 +43,7 @@ final class PointCopy {
             forEachPart(then: next) { PartCopy(reader: $0, plan: plan, label: label, link: link).run(then: $1) }
         }
         if let names = plan.presentTables { return removeSurplus(among: names, then: removed) }
-        link.ask(.follow(.listTables, point: plan.target.point.number), for: \.asNames) { result in
+        link.ask(.follow(.listTables, pass: plan.pass), for: \.asNames) { result in
             if let names = result.value(else: next) { self.removeSurplus(among: names, then: removed) }
         }
     }
@@ -52,7 +52,7 @@ final class PointCopy {
 
     private func removeSurplus(among names: [String], then next: @escaping FollowCompletion<Void>) {
         link.scheduler.runEach(of: plan.surplus(among: names)[...], then: next) { [self] name, done in
-            link.perform(.removeTable(name), at: plan.target.point.number, then: done)
+            link.perform(.removeTable(name), at: plan.pass, then: done)
         }
     }
 

@@ -8,6 +8,8 @@ struct PointPlan {
     /// The point that the standby has, or `nil` if it may have anything.
     let origin: PointManifest?
 
+    var pass: Int { StandbyRecord.pass(at: target.point.number, loadsAll: origin == nil) }
+
     /// The names of the tables that the standby has, if those are known.
     var presentTables: [String]? { origin.map(Self.tables) }
 

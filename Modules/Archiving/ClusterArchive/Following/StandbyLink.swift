@@ -35,8 +35,8 @@ package struct StandbyLink {
         }
     }
 
-    func perform(_ work: ApplyRequest.Work, at point: Int, then next: @escaping FollowCompletion<Void>) {
-        ask(.follow(work, point: point), for: \.asDone, then: next)
+    func perform(_ work: ApplyRequest.Work, at pass: Int, then next: @escaping FollowCompletion<Void>) {
+        ask(.follow(work, pass: pass), for: \.asDone, then: next)
     }
 
     func describe(then next: @escaping FollowCompletion<ClusterDescription>) {

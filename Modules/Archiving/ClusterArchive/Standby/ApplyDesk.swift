@@ -43,9 +43,9 @@ package struct ApplyDesk {
         case (.swapRecord(let old, let new), _):
             if let objection = new.objection(toReplacing: old) { return next(.refusal(objection)) }
             perform(.standby(.swapRecord(old: old?.packed, new: new.packed)), then: next)
-        case (.follow(.mergeKeys(let merge), let point), _):
-            follow(.mergeKeys(merge), at: point, then: port.pendingMerges.add(at: point, until: next))
-        case (.follow(let work, let point), _): follow(work, at: point, then: next)
+        case (.follow(.mergeKeys(let merge), let pass), _):
+            follow(.mergeKeys(merge), at: pass, then: port.pendingMerges.add(at: pass, until: next))
+        case (.follow(let work, let pass), _): follow(work, at: pass, then: next)
         case (.promote, _): promote(then: next)
         }
     }
@@ -81,7 +81,7 @@ package struct ApplyDesk {
     /// Closes databases, and then lets clients in. One that has lost its mark takes no follower's write either.
     private func close(_ databases: ArraySlice<ByteBuffer>, then next: @escaping Completion) {
         guard let group = databases.first else { return advance(to: .promoted, then: next) }
-        let closing = MirrorProgram(point: StandbyMark.closed, work: .write([], draft: nil))
+        let closing = MirrorProgram(pass: StandbyMark.closed, work: .write([], draft: nil))
         closing.send(to: group, through: port) { answer in
             if case .failed(let failure) = answer, failure.kind != .damaged { return next(answer) }
             close(databases.dropFirst(), then: next)
@@ -90,64 +90,64 @@ package struct ApplyDesk {
 
     // MARK: - Following
 
-    private func follow(_ work: ApplyRequest.Work, at point: Int, then next: @escaping Completion) {
-        // This precedes the check of the point, and so each delete that comes after that point.
+    private func follow(_ work: ApplyRequest.Work, at pass: Int, then next: @escaping Completion) {
+        // This precedes the check of the pass, and so each delete that comes after that pass.
         let generation = port.generation
-        check(point, else: next) { record in
-            serve(work, at: UInt64(point), by: record.actor, under: generation) { answer in
+        check(pass, else: next) { record in
+            serve(work, at: UInt64(pass), by: record.actor, under: generation) { answer in
                 guard case .failed(let failure) = answer, failure.kind == .refused else { return next(answer) }
                 // If a mark has refused it, the record has moved on.
-                check(point, else: next) { _ in next(answer) }
+                check(pass, else: next) { _ in next(answer) }
             }
         }
     }
 
-    private func check(_ point: Int, else fail: @escaping Completion, then next: @escaping (StandbyRecord) -> Void) {
+    private func check(_ pass: Int, else fail: @escaping Completion, then next: @escaping (StandbyRecord) -> Void) {
         perform(.standby(.readRecord)) { answer in
             guard case .record(let record) = answer else { return fail(answer) }
-            guard let record, record.applying?.number == point, !record.isPromoted, port.ring.role == .standby else {
-                return fail(.failed(ApplyFailure(.overtaken, "the standby is not applying point \(point)")))
+            guard let record, record.pass == pass, !record.isPromoted, port.ring.role == .standby else {
+                return fail(.failed(ApplyFailure(.overtaken, "the standby is not in pass \(pass)")))
             }
             next(record)
         }
     }
 
     private func serve(
-        _ work: ApplyRequest.Work, at point: UInt64, by actor: ActorID, under generation: ReapGeneration,
+        _ work: ApplyRequest.Work, at pass: UInt64, by actor: ActorID, under generation: ReapGeneration,
         then next: @escaping Completion
     ) {
         switch work {
-        case .listTables: perform(.standby(.list(point: point)), then: next)
-        case .draft(let draft): serve(draft, at: point, then: next)
+        case .listTables: perform(.standby(.list(pass: pass)), then: next)
+        case .draft(let draft): serve(draft, at: pass, then: next)
         case .changeTable(let table, let rows):
             do { try check(table) } catch { return next(.refusal(error.message)) }
             let changes: [StandbyRequest.Change] = rows.map { (key: $0.key, value: $0.value) }
-            perform(.standby(.change(table, changes, point: point)), then: next)
-        case .removeTable(let name): perform(.standby(.remove(table: name, point: point)), then: next)
+            perform(.standby(.change(table, changes, pass: pass)), then: next)
+        case .removeTable(let name): perform(.standby(.remove(table: name, pass: pass)), then: next)
         case .database(let number, let work):
             guard port.databases.indices.contains(number) else {
                 return next(.refusal("database \(number) does not exist"))
             }
-            MirrorProgram(point: point, work: work).send(to: port.databases[number], through: port, then: next)
+            MirrorProgram(pass: pass, work: work).send(to: port.databases[number], through: port, then: next)
         case .listKeys(var request):
             request.includesDeleted = true
             port.list(request) { next(.keys($0)) }
         case .awaitMerges:
-            guard port.pendingMerges.hasAny(before: Int(point)) else { return next(.done) }
-            next(.failed(ApplyFailure(.unavailable, "it still merges keys of an earlier point")))
+            guard port.pendingMerges.hasAny(before: Int(pass)) else { return next(.done) }
+            next(.failed(ApplyFailure(.unavailable, "it still merges keys of an earlier pass")))
         case .mergeKeys(var request):
             guard case .merge(let entries, _) = request.operation else { return next(.refusal("it is not a merge")) }
-            let own = entries.map { TransferEntry(key: $0.key, object: $0.object.reissued(by: actor, inRound: point)) }
+            let own = entries.map { TransferEntry(key: $0.key, object: $0.object.reissued(by: actor, inRound: pass)) }
             request.operation = .merge(own, readUnder: PlantedBug.lateMergeIsStampedAnew.isPlanted ? nil : generation)
-            // A repetition checks its point again, under a later generation.
+            // A repetition checks its pass again, under a later generation.
             port.merge(request) { next(.merged($0 == .tooOld ? .busy : $0)) }
         }
     }
 
     // MARK: - Tables
 
-    /// Serves a request about the draft of a follower at some point, or about that of a restore.
-    private func serve(_ draft: ApplyRequest.TableDraft, at point: UInt64?, then next: @escaping Completion) {
+    /// Serves a request about the draft of a follower in some pass, or about that of a restore.
+    private func serve(_ draft: ApplyRequest.TableDraft, at pass: UInt64?, then next: @escaping Completion) {
         let request: DraftRequest
         switch draft {
         case .lookUp(let table): return perform(.describe(table, withSizes: false), then: next)
@@ -156,14 +156,14 @@ package struct ApplyDesk {
             do { try check(table) } catch { return next(.refusal(error.message)) }
             request = .begin(table.definition)
         case .load(let name, let items): request = .loadPacked(name, items)
-        case .install(let name, let count, let source, _) where point != nil:
+        case .install(let name, let count, let source, _) where pass != nil:
             request = .install(name, itemCount: count, source: source) { _ in }
         case .install(let name, let count, let source, let replaced):
             request = .install(name, itemCount: count, source: source, DraftRules.consent { $0.schema.id == replaced })
         case .discard(let name): request = .discard(name)
         }
-        guard let point else { return perform(.draft(request), then: next) }
-        perform(.standby(.draft(request, point: point)), then: next)
+        guard let pass else { return perform(.draft(request), then: next) }
+        perform(.standby(.draft(request, pass: pass)), then: next)
     }
 
     private func check(_ table: Table) throws(TableError) {

@@ -14,8 +14,8 @@ extension ApplyRequest: Packable {
         case 3: self = .readRecord
         case 4: self = try .swapRecord(old: StandbyRecord?(decoding: &buffer), new: buffer.unpack())
         case 5:
-            let point: Int = try buffer.unpack()
-            self = try .follow(buffer.unpack(), point: point)
+            let pass: Int = try buffer.unpack()
+            self = try .follow(buffer.unpack(), pass: pass)
         case 6: self = .promote
         case 7: self = .findData
         case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
@@ -31,7 +31,7 @@ extension ApplyRequest: Packable {
         case .becomeStandby: buffer.pack(2)
         case .readRecord: buffer.pack(3)
         case .swapRecord(let old, let new): buffer.pack(4, old, new)
-        case .follow(let work, let point): buffer.pack(5, point, work)
+        case .follow(let work, let pass): buffer.pack(5, pass, work)
         case .promote: buffer.pack(6)
         case .findData: buffer.pack(7)
         case .claim(let archive, let claim): buffer.pack(8, archive, claim)

@@ -36,7 +36,7 @@ package enum ApplyRequest: Equatable, Sendable {
     package enum DatabaseWork: Equatable, Sendable {
         /// Sets and removes the live rows, or those of a draft.
         case write([ChangedRow], draft: UInt64?)
-        /// Begins a draft. Answered by `begun`, or by `done` if one was installed for this point.
+        /// Begins a draft. Answered by `begun`, or by `done` if one was installed for this pass.
         case begin
         case install(draft: UInt64)
         case discard(draft: UInt64)
@@ -57,7 +57,7 @@ package enum ApplyRequest: Equatable, Sendable {
         /// Replaces the state of keys at one member, by a merge with the objects of the archive. An empty object
         /// removes its key. Answered by `merged`.
         case mergeKeys(BackupRequest)
-        /// Fails as `unavailable` while this member may still store keys for an earlier point.
+        /// Fails as `unavailable` while this member may still store keys for an earlier pass.
         case awaitMerges
     }
 
@@ -79,8 +79,8 @@ package enum ApplyRequest: Equatable, Sendable {
     case readRecord
     /// Answered by `record`, which is the new one if the swap has succeeded.
     case swapRecord(old: StandbyRecord?, new: StandbyRecord)
-    /// Fails as `overtaken` unless the record is applying this point.
-    case follow(Work, point: Int)
+    /// Fails as `overtaken` unless the record is in this ``StandbyRecord/pass``.
+    case follow(Work, pass: Int)
     /// Closes all groups, and then changes the role like `becomeStandby`. The record has to be promoted first.
     case promote
     /// A request about the archive that the cluster itself keeps.

@@ -5,33 +5,33 @@ import TableItems
 
 /// A follower's program for a database. It copies rows without knowing what they mean.
 ///
-///     program   240 · point 8 · work
+///     program   240 · pass 8 · work
 ///     output    the ID of a new draft 8,  or  the number of written rows 8 if others are left,  or  nothing
 package struct MirrorProgram {
     /// No other program of a database begins with this byte.
     private static let tag: UInt8 = 240
 
-    let point: UInt64
+    let pass: UInt64
     let work: ApplyRequest.DatabaseWork
 
     /// Runs a program, or returns `nil` if it is of another kind.
     package static func run(_ program: ByteBuffer, on rows: GroupRows) throws(GroupFailure) -> ProgramEnd? {
         var rest = program
         guard rest.readInteger(as: UInt8.self) == tag else { return nil }
-        guard let point: UInt64 = rest.readInteger(), let work = try? ApplyRequest.DatabaseWork(packed: rest) else {
+        guard let pass: UInt64 = rest.readInteger(), let work = try? ApplyRequest.DatabaseWork(packed: rest) else {
             throw GroupFailure(.invalid, "the node that runs this database cannot read the request: upgrade it")
         }
-        let number = try MirrorProgram(point: point, work: work).run(on: rows)
+        let number = try MirrorProgram(pass: pass, work: work).run(on: rows)
         var end = ProgramEnd(number.map { ByteBuffer(integer: $0) } ?? ByteBuffer())
         // A full disk must not prevent a promotion.
-        if point == StandbyMark.closed { end.purpose = .removal }
+        if pass == StandbyMark.closed { end.purpose = .removal }
         return end
     }
 
     /// Sends the program to a group, and again with the rows for which it had no room.
     func send(to group: ByteBuffer, through port: any GroupPort, then next: @escaping (ApplyAnswer) -> Void) {
         var program = ByteBuffer(integer: Self.tag)
-        program.pack(point, work)
+        program.pack(pass, work)
         port.perform(GroupRequest(program: program), on: group) { outcome in
             let number: UInt64?
             switch outcome {
@@ -43,7 +43,7 @@ package struct MirrorProgram {
                 next(.begun(draft: draft))
             case (.write(let changes, let draft), let count?):
                 let rest = Array(changes.dropFirst(Int(clamping: count)))
-                MirrorProgram(point: point, work: .write(rest, draft: draft)).send(to: group, through: port, then: next)
+                MirrorProgram(pass: pass, work: .write(rest, draft: draft)).send(to: group, through: port, then: next)
             default:
                 next(.done)
             }
@@ -59,7 +59,7 @@ package struct MirrorProgram {
     }
 
     private func run(on rows: GroupRows) throws(GroupFailure) -> UInt64? {
-        var mark = try StandbyMark.raise(to: point, in: rows)
+        var mark = try StandbyMark.raise(to: pass, in: rows)
         switch work {
         case .write(let changes, let draft):
             try rows.select(draft)

@@ -24,7 +24,7 @@ package struct StandbyRecord: Equatable, Sendable {
     package var place: String
     /// The last point that was applied whole; `nil` if all parts have to be loaded anew.
     package private(set) var reached: Point?
-    /// The only point for which the standby takes writes.
+    /// The point that is begun, and not finished.
     package private(set) var applying: Point?
     /// The time until which the source is known to have had the state of ``reached``; 0 before the first.
     package var holdsUntil: UInt64 = 0
@@ -45,6 +45,12 @@ package struct StandbyRecord: Equatable, Sendable {
 
     package var hasFirstCopy: Bool { holdsUntil > 0 }
 
+    /// The only pass for which the standby takes writes.
+    package var pass: Int? { applying.map { Self.pass(at: $0.number, loadsAll: reached == nil) } }
+
+    /// Numbers the two ways to a point, so that a load of all parts can overtake the changes for the same point.
+    static func pass(at point: Int, loadsAll: Bool) -> Int { 2 * point + (loadsAll ? 1 : 0) }
+
     /// Why the data is not that of one point, or `nil` if it is.
     package var incompleteness: String? {
         guard hasFirstCopy else {
@@ -56,8 +62,7 @@ package struct StandbyRecord: Equatable, Sendable {
 
     /// Begins to apply a point. If another one is unfinished, all parts have to be loaded anew in any case.
     package mutating func begin(_ point: Point, anew: Bool = false) {
-        guard applying != point else { return }
-        if anew || applying != nil { reached = nil }
+        if anew || (applying != nil && applying != point) { reached = nil }
         applying = point
     }
 
@@ -106,7 +111,7 @@ extension StandbyRecord: Packable {
 extension StandbyRecord.Point: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(number: buffer.unpack(), time: buffer.unpack())
-        guard UInt64(number) <= Object.roundLimit else { throw .invalid("point") }
+        guard UInt64(number) < Object.roundLimit / 2 else { throw .invalid("point") }
     }
 
     package func encode(into buffer: inout ByteBuffer) { buffer.pack(number, time) }

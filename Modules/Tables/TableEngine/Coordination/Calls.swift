@@ -76,15 +76,15 @@ final class Calls {
 
     /// Sends a step, which a shard refuses if it knows a later version than the one that is given.
     /// A step with a request's name needs the name of its table, for the report of a collision.
-    /// A follower's step has a point, which raises the group's `StandbyMark`, or is refused.
+    /// A follower's step has a pass, which raises the group's `StandbyMark`, or is refused.
     func send<Own: Step>(
-        _ step: Own, to group: TableGroup, version: Int? = nil, point: UInt64? = nil, table: String = "",
+        _ step: Own, to group: TableGroup, version: Int? = nil, pass: UInt64? = nil, table: String = "",
         within room: OutputBudget.Reservation? = nil, isDeferred: Bool = false,
         then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
         if let room, capabilities.limitsOutputs { program.pack(TableInterpreter.limitMark, room.byteCount) }
-        if let point { program.pack(TableInterpreter.pointMark, point) }
+        if let pass { program.pack(TableInterpreter.passMark, pass) }
         program.pack(Own.kind.rawValue, version, step)
         lastCall += 1
         steps[lastCall] = { [unowned self] outcome in

@@ -53,7 +53,7 @@ struct DraftInstallation {
 
     private func replace(_ old: Table?) {
         let step = InstallDraft(name: name, old: old, source: source)
-        calls.send(step, to: .catalogue, point: drafts.point) { result in
+        calls.send(step, to: .catalogue, pass: drafts.pass) { result in
             switch result.value(else: completion) {
             case .installed: spreadFence()
             case .outdated:

@@ -44,7 +44,7 @@ final class DraftLoad {
             batch.changeEntries(of: item.row, from: nil, to: item)
         }
         let fenced: Int? = PlantedBug.lateLoadEntersTable.isPlanted ? nil : version
-        batch.write(through: calls, version: fenced, point: drafts.point) { [self, later] result in
+        batch.write(through: calls, version: fenced, pass: drafts.pass) { [self, later] result in
             if case .failure(.outdated) = result, calls.now < deadline { return run() }
             guard result.value(else: completion) != nil else { return }
             rest = later

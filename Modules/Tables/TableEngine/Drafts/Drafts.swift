@@ -9,8 +9,8 @@ struct Drafts {
         .limitExceeded, "Too many restores are in progress, or were interrupted: try again later")
 
     let catalogue: Catalogue
-    /// The point of a standby's follower, if the drafts are its own.
-    var point: UInt64?
+    /// The pass of a standby's follower, if the drafts are its own.
+    var pass: UInt64?
 
     var calls: Calls { catalogue.calls }
 
@@ -88,7 +88,7 @@ struct Drafts {
 
     private func send(_ change: ChangeDraft.Change, of name: DraftName, then next: @escaping Completion<Excerpt>) {
         calls.send(
-            ChangeDraft(name: name, change: change, leastVersion: calls.latestVersion), to: .catalogue, point: point,
+            ChangeDraft(name: name, change: change, leastVersion: calls.latestVersion), to: .catalogue, pass: pass,
             then: next)
     }
 }

@@ -42,10 +42,10 @@ struct RowBatch {
     }
 
     /// Writes to all shards at once, and to each in the order of its rows.
-    func write(through calls: Calls, version: Int?, point: UInt64?, then next: @escaping Completion<[Done]>) {
+    func write(through calls: Calls, version: Int?, pass: UInt64?, then next: @escaping Completion<[Done]>) {
         func send(_ rows: ArraySlice<RowChange>, to shard: Int, then next: @escaping Completion<Done>) {
             guard !rows.isEmpty else { return next(.success(Done())) }
-            calls.send(Load(beginningOf: rows), to: .shard(shard), version: version, point: point) { result in
+            calls.send(Load(beginningOf: rows), to: .shard(shard), version: version, pass: pass) { result in
                 guard let count = result.value(else: next) else { return }
                 guard count > 0 else { return next(.failure(.malformed)) }
                 send(rows.dropFirst(count), to: shard, then: next)

@@ -19,18 +19,18 @@ final class ItemReplay {
 
     private let schema: TableSchema
     private let version: Int
-    private let point: UInt64
+    private let pass: UInt64
     private let calls: Calls
     private let completion: Completion<StandbyAnswer>
     private var shares: [Share]
 
     init(
-        of changes: [StandbyRequest.Change], in schema: TableSchema, version: Int, point: UInt64, through calls: Calls,
+        of changes: [StandbyRequest.Change], in schema: TableSchema, version: Int, pass: UInt64, through calls: Calls,
         then next: @escaping Completion<StandbyAnswer>
     ) {
         self.schema = schema
         self.version = version
-        self.point = point
+        self.pass = pass
         self.calls = calls
         completion = next
         shares = schema.sharding.shards.map { Share(shard: $0) }
@@ -83,7 +83,7 @@ final class ItemReplay {
 
     private func write(_ batches: ArraySlice<RowBatch>) {
         guard let batch = batches.first else { return run() }
-        batch.write(through: calls, version: version, point: point) { [self] result in
+        batch.write(through: calls, version: version, pass: pass) { [self] result in
             if result.value(else: completion) != nil { write(batches.dropFirst()) }
         }
     }

@@ -6,7 +6,7 @@ import TableItems
 
 /// A program for one group of tables.
 ///
-///     program   perhaps 127 and the limit of the output n · perhaps 126 and a follower's point 8 ·
+///     program   perhaps 127 and the limit of the output n · perhaps 126 and a follower's pass 8 ·
 ///               kind n · optional version n · the step
 ///     output    perhaps 3 and the runs of a handover… ·
 ///               0 · the answer,   or   1 · the group's later version n,   or   2 · the answer after a collision
@@ -91,8 +91,8 @@ struct Done: Packable {
 package enum TableInterpreter {
     /// It precedes the limit of a step's output, and is not the number of a kind.
     static let limitMark: Int = 127
-    /// The same for the point of a standby's follower.
-    static let pointMark: Int = 126
+    /// The same for the pass of a standby's follower.
+    static let passMark: Int = 126
 
     package static func run(
         _ program: ByteBuffer, on rows: GroupRows, at time: CommonTime, limits: TableLimits = TableLimits()
@@ -101,7 +101,7 @@ package enum TableInterpreter {
     {
         var rest: ByteBuffer = program
         let outputLimit: Int = readLimit(from: &rest)
-        if let point = readPoint(from: &rest) { try StandbyMark.raise(to: point, in: rows) }
+        if let pass = readPass(from: &rest) { try StandbyMark.raise(to: pass, in: rows) }
         guard let (number, version): (Int, Int?) = try? (rest.unpack(), rest.unpack()),
             let kind = StepKind(rawValue: number)
         else {
@@ -192,10 +192,10 @@ package enum TableInterpreter {
         return limit
     }
 
-    private static func readPoint(from program: inout ByteBuffer) -> UInt64? {
+    private static func readPass(from program: inout ByteBuffer) -> UInt64? {
         var rest = program
-        guard (try? Int(decoding: &rest)) == pointMark, let point = try? UInt64(decoding: &rest) else { return nil }
+        guard (try? Int(decoding: &rest)) == passMark, let pass = try? UInt64(decoding: &rest) else { return nil }
         program = rest
-        return point
+        return pass
     }
 }

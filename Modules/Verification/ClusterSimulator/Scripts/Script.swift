@@ -98,6 +98,8 @@ package enum Script: String, CaseIterable, Sendable {
     case interruptedPoint
     /// A standby's merges land after their point was given up, or their key was reaped (``StandbyScript``).
     case lateMerge
+    /// The archive retires the point from which a standby has begun to apply the latest one (``StandbyScript``).
+    case retiredOrigin
     /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
     case security
     /// A flood of requests on limited machines (``LoadDrill``).
@@ -144,6 +146,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .standby: StandbyDrill.run(seed: seed)
         case .interruptedPoint: StandbySite.run(seed: seed) { try StandbyScript(site: $0).interruptPoints() }
         case .lateMerge: StandbySite.run(seed: seed) { try StandbyScript(site: $0).delayMerges() }
+        case .retiredOrigin: StandbySite.run(seed: seed) { try StandbyScript(site: $0).retireOrigin() }
         case .sickMember: SickMemberDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
@@ -246,7 +249,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge:
+            .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
+            .retiredOrigin:
             break
         }
     }

@@ -64,9 +64,21 @@ struct StandbyScript {
         try site.promoteAndAudit()
     }
 
-    private func holdMerges(of key: ByteBuffer) throws {
-        site.primary.write(key)
+    /// Promotes inside the last whole point, whose changes cannot be read any more. Merges for them land meanwhile.
+    func retireOrigin() throws {
+        for _ in 0..<3 { site.primary.work() }
         try site.addPoint()
+        try catchUp()
+        site.primary.work()
+        try holdMerges(of: SiteData.keyNames[1], beginsRound: true)
+        try site.addPoint(retires: true) { _ in ModelArchive.Course(isReadable: false) }
+        cluster.after(2 * FaultInjector.second) { [unowned cluster] in cluster.releaseHeld() }
+        try site.promoteAndAudit()
+    }
+
+    private func holdMerges(of key: ByteBuffer, beginsRound: Bool = false) throws {
+        site.primary.write(key)
+        try site.addPoint(beginsRound: beginsRound)
         try killFollower { if case .merge = $0 { true } else { false } }
     }
 
