@@ -150,6 +150,11 @@ import Testing
         #expect(get.receive(nil, from: 0) == GetStep())
         #expect(get.receive(nil, from: 1) == GetStep())
         #expect(get.receive(Copies.new, from: 3) == GetStep(reply: .found(Copies.new)))
+
+        var failing = coordination(World(extras: 1, holders: [0, 1, 3]), 1, primaries: 2)
+        _ = failing.begin()
+        #expect(failing.fail(1).reply == nil)
+        #expect([0, 3, 2].map { failing.receive(nil, from: $0).reply } == [nil, nil, .absent])
     }
 
     @Test func `a failed or silent replica gets a fallback, whose early empty answer displaces no holder`() {

@@ -48,8 +48,8 @@ struct GetRun {
 
     private var outstanding: PositionSet { asked - answered - failed }
 
-    private var realHolders: Int { world.holders(forPrimaries: required.primaries) }
-    private var asksOwners: Bool { required.owners + realHolders > 0 }
+    private var realHolders: Int { world.holders(forPrimaries: required.primaries, among: answered) }
+    private var asksOwners: Bool { required.owners > 0 || (required.primaries > 0 && map.replicas != map.holders) }
 
     /// The events that can happen next; none once the run has finished.
     var enabled: [Event] {
@@ -81,7 +81,7 @@ struct GetRun {
         let counted = (reachable & map.holders).count + (world.isSloppy ? available.count : 0)
         let owners = (reachable & map.owners).count
         if min(counted, map.holders.count) < leastAnswers || owners < max(required.owners, required.primaries)
-            || (reachable & map.holders).count < realHolders
+            || (reachable & map.holders).count < world.holders(forPrimaries: required.primaries, among: reachable)
         {
             guard case .unavailable(let required, let available)? = step.reply else {
                 Issue.record("\(self): must fail at once, but returned \(step)")

@@ -32,8 +32,8 @@ struct World: CustomStringConvertible {
     }
 
     /// A PR that needs new owners needs as many holders as an R of its size.
-    func holders(forPrimaries count: Int) -> Int {
-        (holders & reachable).count { $0 < owners } < count ? QuorumRequirement.read(count, self).holders : 0
+    func holders(forPrimaries count: Int, among answers: PositionSet) -> Int {
+        (holders & answers).count { $0 < owners } < count ? QuorumRequirement.read(count, self).holders : 0
     }
 
     var description: String {

@@ -138,7 +138,8 @@ struct WriteBackRun {
     }
 
     private func isEnough(_ positions: PositionSet) -> Bool {
-        (positions & map.holders).count >= max(required.holders, world.holders(forPrimaries: required.primaries))
+        (positions & map.holders).count >= required.holders
+            && (positions & map.holders).count >= world.holders(forPrimaries: required.primaries, among: positions)
             && (positions & map.owners).count >= max(required.owners, required.primaries)
             && (positions & map.replicas).count >= required.replicas
     }

@@ -102,4 +102,15 @@ import Testing
         finish(answeringAt: [0, 1])
         #expect(replies.map { (try? $0.get()) != nil } == [false])
     }
+
+    @Test func `a new owner counts towards PR only beside the holders`() {
+        var members = view.ring.members
+        members[2] = Member(id: members[2].id, name: "n3", host: "h", port: 3, state: .up, holdings: .none(of: 4))
+        let ring = HashRing(Membership(members), configuration: view.ring.configuration)
+        var tally = ScanTally(ring, read: .one, primaryRead: .quorum)
+        for member: MemberIndex in [0, 2] { tally.count(.replicas, of: member) }
+        #expect(tally.shortfall(at: 0, without: [])?.missing.map(\.name) == ["n2"])
+        tally.count(.replicas, of: 1)
+        #expect(tally.shortfall(at: 0, without: []) == nil)
+    }
 }

@@ -9,11 +9,10 @@ extension GetCoordination {
     /// The number of owners and holders together that have to answer, and to have the result.
     private var requiredReplicas: Int { writesBack ? requirement.replicas : 0 }
 
-    /// The number of holders for which no fallback can stand in.
-    private var requiredHolders: Int { requirement.holdersBesideNewOwners(in: map) }
-
     /// Whether the owners that do not hold the partition yet are asked too.
-    var asksOwners: Bool { requirement.owners > 0 || requiredReplicas > 0 || requiredHolders > 0 }
+    var asksOwners: Bool {
+        requirement.owners > 0 || requiredReplicas > 0 || (requirement.primaries > 0 && map.replicas != map.holders)
+    }
 
     /// The holders, and owners if their answers count, that have not answered; during a write-back, those that are not
     /// known to have the result. If no replica was asked, those that cannot be reached.
@@ -52,6 +51,7 @@ extension GetCoordination {
         if owners < required {
             return (required, owners)
         }
+        let requiredHolders = requirement.holdersBesideNewOwners(among: replicas, in: map)
         let holders = (replicas & map.holders).count
         if holders < requiredHolders {
             return (requiredHolders, holders)

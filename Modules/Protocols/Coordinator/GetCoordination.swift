@@ -19,7 +19,7 @@ public import Causality
 ///   proves nothing.
 /// - Owners that do not hold the partition yet are only asked if ``QuorumRequirement`` needs answers of owners as well,
 ///   or by a strict read of a majority. For other sloppy reads, they are the first fallbacks.
-/// - If PR cannot be reached without such owners, they count, and PR + extra holders have to answer as well.
+/// - Such owners count towards PR only if PR + extra holders have answered as well.
 /// - During a handover, a sloppy read that has found a value does without the extra answers once nobody is left to ask.
 /// - A fallback without a copy only counts if another replica has a value and no holder can still answer, so it never
 ///   displaces a holder.

@@ -69,8 +69,8 @@ public struct QuorumRequirement: Hashable, Sendable {
     }
 
     /// Returns how many holders PR needs as well if it has to count owners that may lack earlier writes, and else 0.
-    package func holdersBesideNewOwners(in map: ReplicaMap) -> Int {
-        (map.owners & map.holders & map.reachable).count < primaries ? Self.among(map, wanted: primaries) : 0
+    package func holdersBesideNewOwners(among answers: PositionSet, in map: ReplicaMap) -> Int {
+        (map.owners & map.holders & answers).count < primaries ? Self.among(map, wanted: primaries) : 0
     }
 
     private static func together(_ map: ReplicaMap, wanted: Int) -> Int {

@@ -125,7 +125,7 @@ struct ScanTally {
         }
         return check(among: map.holders, required: requirement.holders)
             ?? check(among: map.owners, required: max(requirement.owners, requirement.primaries))
-            ?? check(among: map.holders, required: requirement.holdersBesideNewOwners(in: map))
+            ?? check(among: map.holders, required: requirement.holdersBesideNewOwners(among: present, in: map))
     }
 
     /// Returns the members that have not answered all their scans, or have damage in the page.
