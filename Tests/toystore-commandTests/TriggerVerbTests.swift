@@ -3,6 +3,16 @@ import Testing
 
 @testable import toystore
 
+/// Describes a stream that ends with record 42, and refuses all else.
+private struct RefusingEndpoint: StreamEndpoint {
+    func call(_ operation: String, _: [(String, JSONSlice?)], within _: Duration?) async throws(StreamFailure)
+        -> JSONSlice
+    {
+        guard operation == "DescribeStream" else { throw .refused("no") }
+        return JSONSlice(#"{"StreamDescription":{"LatestSequenceNumber":"100000000000000000084"}}"#)
+    }
+}
+
 /// The options and the formats of `trigger`. `trigger-faults.sh` has the rest.
 @Suite(.timeLimit(.minutes(1))) struct TriggerVerbTests {
     private static let success: DeliveryOutcome = .returned(failures: [])
@@ -55,6 +65,22 @@ import Testing
     ])
     func `malformed failures fail the batch`(_ rest: String) {
         #expect(isFailure(LambdaFormat.outcome(of: Array(#"{"batchItemFailures":\#(rest)"#.utf8))))
+    }
+
+    @Test(arguments: [
+        #"{"BatchItemFailures":[{"ItemIdentifier":"1"}]}"#, #"{"batch_item_failures":[{"item_identifier":"1"}]}"#,
+        #"{:batchItemFailures=>[{:itemIdentifier=>"1"}]}"#, #"{"batchItemFailures":[1]}"#.map { "\($0)\0" }.joined(),
+    ])
+    func `failures in another spelling or in UTF-16 are not a success`(_ output: String) {
+        #expect(isFailure(LambdaFormat.outcome(of: Array(output.utf8))))
+    }
+
+    @Test(arguments: [(UInt64(42), StreamFailure.refused("no")), (43, .trimmed)])
+    func `a refused position is a gap only beyond the end of the stream`(record: UInt64, failure: StreamFailure) async {
+        let streams = RemoteStreams(table: "abc", members: RefusingEndpoint())
+        await #expect(throws: failure) {
+            try await streams.read(after: TriggerPosition(stream: 1, record: record), iterator: nil, limit: 1)
+        }
     }
 
     @Test func `a response fails by its status or by an emulator's error, and throttling is not an attempt`() {

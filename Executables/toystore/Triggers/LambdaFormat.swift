@@ -5,6 +5,8 @@ import TableTriggers
 enum LambdaFormat {
     static let responseByteLimit: Int = 6 << 20
     private static let failuresName: String = "batchItemFailures"
+    private static let punctuation: Set<UInt8> = Set("\0 \t\r\n\"'\\:=>_".utf8)
+    private static let capitals: ClosedRange<UInt8> = UInt8(ascii: "A")...UInt8(ascii: "Z")
 
     /// Converts a record of `GetRecords`. Its items keep every byte.
     static func record(_ record: JSONSlice, from arn: JSONSlice) -> JSONSlice {
@@ -27,13 +29,13 @@ enum LambdaFormat {
         let response: JSONSlice = JSONSlice(bytes: output[...])
         guard let members = response.members else {
             // The bare name may come from an item that the function has printed.
-            let ignored: Set<UInt8> = Set(" \t\r\n\"'\\".utf8)
-            let bare: [UInt8] = output.filter { !ignored.contains($0) }
-            guard bare.firstRange(of: Array("\(failuresName):[".utf8)) != nil else { return .returned(failures: []) }
+            guard bare(output).firstRange(of: bare("\(failuresName):[".utf8)) != nil else {
+                return .returned(failures: [])
+            }
             return .failed("its output mentions \(failuresName), but is not one JSON object: log to the standard error")
         }
         var failures: [UInt64] = []
-        for (name, list) in members where name == failuresName && list != JSONSlice("null") {
+        for (name, list) in members where bare(name.utf8) == bare(failuresName.utf8) && list != JSONSlice("null") {
             guard let named = positions(in: list) else {
                 return .failed("its \(failuresName) are not a list of objects with a SequenceNumber as itemIdentifier")
             }
@@ -54,6 +56,11 @@ enum LambdaFormat {
             hasFunctionError || body.starts(with: "Task timed out after ".utf8)
             || ["errorType", "errorMessage"].allSatisfy { response[$0]?.string != nil }
         return isError ? .failed("it has reported an error\(excerpt)") : outcome(of: body)
+    }
+
+    /// Removes what differs between languages and encodings, so that no spelling of a failure passes for a success.
+    private static func bare(_ text: some Sequence<UInt8>) -> [UInt8] {
+        text.filter { !punctuation.contains($0) }.map { capitals.contains($0) ? $0 | 0x20 : $0 }
     }
 
     private static func positions(in list: JSONSlice) -> [UInt64]? {

@@ -8,7 +8,7 @@ struct RemoteStreams: Sendable {
     private static let region: String = "us-east-1"
 
     let table: String
-    let members: RotatingMembers
+    let members: any StreamEndpoint
 
     private var tableName: (String, JSONSlice?) { ("TableName", JSONSlice(string: table)) }
 

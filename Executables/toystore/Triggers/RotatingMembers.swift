@@ -7,7 +7,7 @@ import TableTriggers
 
 /// Calls DynamoDB's interface at one member, and at the next one after each failure. A member that is cut off still
 /// answers, so the client's own failover would stay with it.
-final class RotatingMembers: Sendable {
+final class RotatingMembers: StreamEndpoint {
     private struct State {
         var cluster: ClusterDescription
         /// It selects a member, or with 0 the nodes of `--node`.
@@ -25,8 +25,7 @@ final class RotatingMembers: Sendable {
         state = Mutex(State(cluster: links.cluster))
     }
 
-    /// Makes one attempt.
-    func call(_ operation: String, _ members: [(String, JSONSlice?)], within limit: Duration? = nil)
+    func call(_ operation: String, _ members: [(String, JSONSlice?)], within limit: Duration?)
         async throws(StreamFailure) -> JSONSlice
     {
         let before: State = state.withLock { $0 }
