@@ -15,7 +15,7 @@ extension FuzzTarget {
         record.begin(StandbyRecord.Point(number: 2, time: 3))
         let requests: [ApplyRequest] = [
             .draft(.begin(table)), .draft(.load(name, [Item().packed])), .swapRecord(old: record, new: record),
-            .follow(.changeTable(table, rows), pass: 2), .follow(.database(0, .write(rows, draft: 1)), point: 2),
+            .follow(.changeTable(table, rows), pass: 2), .follow(.database(0, .write(rows, draft: 1)), pass: 2),
         ]
         let answers: [ApplyAnswer] = [.record(record), .table(table), .failed(ApplyFailure(.full, "full"))]
         return FuzzTarget(oneOf: [

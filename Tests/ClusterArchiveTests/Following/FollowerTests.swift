@@ -158,6 +158,35 @@ extension SecondSite {
         try site.expect(point: 2)
     }
 
+    @Test func `a standby leaves a point whose origin is retired although the latest one is damaged`() throws {
+        let site = try SecondSite.stocked()
+        let archive = site.primary.archive
+        try site.followOnce()
+        site.primary.set("a", to: nil)
+        try site.primary.addPoint(withBases: true)
+        try site.followOnce(dying: true)
+        try site.addPoint(setting: "b", to: "3")
+        try archive.addNote(oldest: 2)
+        archive.files = archive.files.filter { !$0.key.hasPrefix(ArchiveNames.stem(3, in: ArchiveNames.data)) }
+        #expect(try site.follow(for: .seconds(30)).status.trouble?.archiveKind == .damaged)
+        try site.expect(point: 2)
+    }
+
+    @Test func `a follower sorts the changes again if its scratch files are removed`() throws {
+        let site = try SecondSite.stocked()
+        let scratch = site.primary.archive.scratch.store
+        try site.followOnce()
+        for number in 0..<30 { try site.addPoint(setting: "k\(number)", to: String(repeating: "v", count: 50)) }
+        var removedCount = 0
+        site.cluster.delayMerge = { merge in
+            if removedCount == 0 { removedCount = exchange(&scratch.files, with: [:]).count }
+            merge()
+        }
+        try site.follow(for: .seconds(60))
+        #expect(removedCount > 0)
+        try site.expect(point: 31)
+    }
+
     @Test func `a follower outlasts outages of the bucket and of the cluster, and ends at the promotion`() throws {
         let site = try SecondSite.stocked()
         let follower = try site.follow()

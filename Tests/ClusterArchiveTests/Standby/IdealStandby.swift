@@ -20,7 +20,7 @@ final class IdealStandby: ApplyPort {
     let databases: [ByteBuffer] = [DatabaseStep.groups[0]]
     let pendingMerges: PendingMerges = PendingMerges()
     var objects: [ByteBuffer: Object] = [:]
-    /// Decides when a merge is stored, after the check of its point.
+    /// Decides when a merge is stored, after the check of its pass.
     var delayMerge: (@escaping () -> Void) -> Void = { $0() }
     var generation: ReapGeneration = .first
     var time: CommonTime = CommonTime(1_800_000_000_000)

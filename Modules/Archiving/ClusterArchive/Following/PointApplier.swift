@@ -27,7 +27,7 @@ final class PointApplier {
             if case .failure(let failure) = result, failure.clusterKind == .overtaken { return next(.success(true)) }
             next(result.map { true })
         }
-        if let copy, copy.plan.target.point.number == record.applying?.number,
+        if let copy, copy.canGoOn, copy.plan.target.point.number == record.applying?.number,
             copy.plan.origin?.point.number == record.reached?.number
         {
             return finish(copy, in: record, then: stepped)
@@ -35,7 +35,7 @@ final class PointApplier {
         close()
         let refreshed = onSuccess(else: next) { [self] in
             if let point = record.applying { return resume(point, in: record, then: stepped) }
-            if let point = latest(after: record) { return begin(point, in: record, anew: false, then: stepped) }
+            if let point = goals(of: record).first { return begin(point, in: record, anew: false, then: stepped) }
             guard holdsUntil(of: record) > record.holdsUntil else { return next(.success(false)) }
             link.update(record, then: stepped) { $0.holdsUntil = self.holdsUntil(of: $0) }
         }
@@ -56,12 +56,16 @@ final class PointApplier {
         copy = nil
     }
 
-    /// Returns the latest whole point if a pass is left for it. It may be the one whose changes are being applied.
-    private func latest(after record: StandbyRecord) -> Point? {
-        guard let point = archive.index.latestWhole, point.number > record.reached?.number ?? 0,
-            StandbyRecord.pass(at: point.number, loadsAll: true) > record.pass ?? 0
-        else { return nil }
-        return Point(number: point.number, time: point.time)
+    /// Returns the latest whole point that is still open. Inside a point, any whole one is a gain, so the earliest
+    /// follows, which later damage does not touch.
+    private func goals(of record: StandbyRecord) -> [Point] {
+        guard let latest = archive.index.latestWhole, record.canLoad(latest.number) else { return [] }
+        var goals = [latest]
+        if record.applying != nil {
+            goals += archive.index.points.lazy.filter { $0.isWhole && $0 != latest && record.canLoad($0.number) }
+                .prefix(1)
+        }
+        return goals.map { Point(number: $0.number, time: $0.time) }
     }
 
     /// Checks that a point can be completed, and only then begins it, because that prevents a promotion.
@@ -100,18 +104,16 @@ final class PointApplier {
         }
     }
 
-    /// Returns a completion that answers the loss of files by loading the latest point, whose bases may not need them.
+    /// Returns a completion that answers the loss of files by loading a point anew, whose bases may not need them.
     private func startingAnew(
-        afterLossIn record: StandbyRecord, else next: @escaping FollowCompletion<Void>
+        afterLossIn record: StandbyRecord, attempts: Int = 0, else next: @escaping FollowCompletion<Void>
     ) -> FollowCompletion<Void> {
         { [self] result in
             guard case .failure(let failure) = result, failure.isLossOfFiles else { return next(result) }
             close()
-            if let point = latest(after: record) {
-                begin(point, in: record, anew: true, then: next)
-            } else {
-                next(result)
-            }
+            guard let point = goals(of: record).dropFirst(attempts).first else { return next(result) }
+            let begun = startingAnew(afterLossIn: record, attempts: attempts + 1, else: next)
+            begin(point, in: record, anew: true, then: begun)
         }
     }
 

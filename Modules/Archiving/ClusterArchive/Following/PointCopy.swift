@@ -16,6 +16,8 @@ final class PointCopy {
         label = archive.label
     }
 
+    var canGoOn: Bool { !reader.hasLostChanges }
+
     /// Fetches the changes.
     func prepare(lost: Set<PartID>, then next: @escaping FollowCompletion<Void>) {
         do throws(ArchiveFailure) {

@@ -69,6 +69,9 @@ package final class PointReader {
         walk(needed, then: archive.noticingRetirement(of: needed, walked))
     }
 
+    /// Whether the sorted changes are lost, so that only a new reader can go on.
+    var hasLostChanges: Bool { scratch.hasFailed }
+
     /// Removes the scratch files. A preparation that is under way fails.
     package func close(then next: @escaping () -> Void) { scratch.close(then: next) }
 

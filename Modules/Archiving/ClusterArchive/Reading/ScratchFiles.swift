@@ -9,6 +9,8 @@ final class ScratchFiles: Bucket {
     private var uploads: Int = 0
     private var waiters: [() -> Void] = []
     private(set) var isClosed: Bool = false
+    /// Whether a file could not be read back.
+    private(set) var hasFailed: Bool = false
 
     init(in bucket: any Bucket, scheduler: any Scheduler) {
         self.bucket = bucket
@@ -28,6 +30,7 @@ final class ScratchFiles: Bucket {
 
     func get(_ name: String, range: Range<Int>?, then next: @escaping ArchiveCompletion<ByteBuffer?>) {
         bucket.get(name, range: range) { result in
+            if (try? result.get()) == nil { self.hasFailed = true }
             guard case .success(nil) = result else { return next(result) }
             next(.failure(ArchiveFailure(.unavailable, "the temporary file \(name) was removed: try again")))
         }

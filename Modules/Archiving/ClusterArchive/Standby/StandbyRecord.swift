@@ -51,6 +51,11 @@ package struct StandbyRecord: Equatable, Sendable {
     /// Numbers the two ways to a point, so that a load of all parts can overtake the changes for the same point.
     static func pass(at point: Int, loadsAll: Bool) -> Int { 2 * point + (loadsAll ? 1 : 0) }
 
+    /// Returns whether a load of all parts of a point would be a step forward.
+    func canLoad(_ point: Int) -> Bool {
+        point > reached?.number ?? 0 && Self.pass(at: point, loadsAll: true) > pass ?? 0
+    }
+
     /// Why the data is not that of one point, or `nil` if it is.
     package var incompleteness: String? {
         guard hasFirstCopy else {
