@@ -171,12 +171,13 @@ extension RequestShard {
         case .absent: .absent
         case .unavailable(let required, let available)
         where !work.coordination.damaged.isEmpty && (work.coordination.missing - work.coordination.damaged).isEmpty:
-            // Every replica that did not answer has a damaged copy, so waiting does not help.
+            // Every replica that did not answer has a damaged copy.
             .failed(
                 .storage(
                     "the copy of this key is damaged or lost on "
                         + "\(Wording.count(work.coordination.damaged.count, "replica")), and only "
-                        + "\(available) of \(required) required answers arrived: restore a backup, or write the key again",
+                        + "\(available) of \(required) required answers arrived: try again after the repair, and if that "
+                        + "finds no intact copy, restore a backup or write the key again",
                     outcome: .notApplied))
         case .unavailable(let required, let available):
             .failed(
