@@ -146,6 +146,9 @@ extension Simulation {
             switch operation.failure {
             // The client has to read the siblings first, so this is not a failure of the cluster.
             case .tooManySiblings, .preconditionFailed: false
+            // A damaged replica must not answer until it is repaired. The audit repeats these reads afterwards.
+            case .storage where injector.disksLost > 0 && operation.kind == .read && operation.options.read == .all:
+                false
             default: (10 * FaultInjector.second..<Self.recoveryTime).contains(operation.began - faultsEnded)
             }
         }
