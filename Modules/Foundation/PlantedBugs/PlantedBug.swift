@@ -624,9 +624,9 @@
     case retentionFollowsClockJump
     /// Files are deleted before the note that retires them is in the bucket.
     case filesGoBeforeTheirNote
-    /// A group of a standby takes a write for an earlier point than its mark.
+    /// A group of a standby takes a write for an earlier pass than its mark.
     case lateFollowerPasses
-    /// A standby merges a follower's keys under the current generation, however long ago it has checked their point.
+    /// A standby merges a follower's keys under the current generation, however long ago it has checked their pass.
     case lateMergeIsStampedAnew
     /// Items and the keys of databases expire in a standby.
     case standbyExpires
@@ -640,7 +640,7 @@
     case reloadKeepsAbsentKeys
     /// A follower applies only the changes of a part, although some were missed.
     case brokenPartIsFollowed
-    /// After a point was given up, a follower lists the plain keys while merges for that point are under way.
+    /// After a pass was given up, a follower lists the plain keys while merges for that pass are under way.
     case reloadOvertakesMerge
     /// A step returns its notes to the mover without storing them.
     case noteIsOnlyHandedOver
