@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # The archives of tools/record-archives are restored whole. Their node goes on from its pins, and its standby follows.
 # shellcheck source=Tests/BlackBox/lib/recorded-archives.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/recorded-archives.sh"
 
-for record in "$root"/Tests/EarlierReleases/archives-*.tar.gz; do
+for record in "$root"/Tests/EarlierReleases/{archives-*,*/archives}.tar.gz; do
     rm -rf "${folder:?}"/*
     succeeds tar xf "$record"
 
@@ -42,5 +42,5 @@ for record in "$root"/Tests/EarlierReleases/archives-*.tar.gz; do
     groups change check
     prints '^first third \$-1$' resp 7402 'MGET kept changed deleted'
     kill_now "$node"
-    echo "the archives and the data directories of ${record##*/} are read whole"
+    echo "the archives and the data directories of ${record#*/EarlierReleases/} are read whole"
 done

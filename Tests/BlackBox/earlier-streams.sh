@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # A node reads the streams of tools/record-streams, and moves the notes that wait. A trigger goes on at its position.
 # shellcheck source=Tests/BlackBox/lib/recorded-streams.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/recorded-streams.sh"
@@ -13,7 +13,7 @@ replay() {
     call GetRecords "$(call GetShardIterator "$(jq "$start" description)" Streams)" Streams | jq -rs "$changes"
 }
 
-for record in "$root"/Tests/EarlierReleases/streams-*.tar.gz; do
+for record in "$root"/Tests/EarlierReleases/{streams-*,*/streams}.tar.gz; do
     rm -rf n1 events
     succeeds tar xf "$record"
     open 1
@@ -25,5 +25,5 @@ for record in "$root"/Tests/EarlierReleases/streams-*.tar.gz; do
     prints '^DISABLED INSERT gone - - REMOVE gone - -$' replay 0
     prints "^ENABLED INSERT kept - handled $rest\$" replay 1
     kill_now "${pids[1]}"
-    echo "the streams of ${record##*/} are read whole"
+    echo "the streams of ${record#*/EarlierReleases/} are read whole"
 done

@@ -146,10 +146,16 @@ def without(name, port):
     return server.server_address[1]
 
 
-with gzip.open(Path(__file__).parents[2] / "EarlierReleases/0.5/promises.txt.gz", "rt") as lines:
+with gzip.open(Path(__file__).parents[2] / "EarlierReleases/0.6/promises.txt.gz", "rt") as lines:
     released = [Promise.parse(line.rstrip("\n")) for line in lines]
 for scope, offered, missing in [
     ("atomic Redis", ports.commands(without(b"blmove", base_port + 3)), "BLMOVE"),
     ("DynamoDB", ports.table_operations(without(b"TransactGetItems", base_port + 1)), "TransactGetItems"),
+    ("DynamoDBStreams", ports.table_operations(without(b"GetRecords", base_port + 1), "DynamoDBStreams"), "GetRecords"),
 ]:
     expect(differences([each.text for each in released if each.scope == scope], offered), [missing])
+
+node = json.loads(subprocess.check_output([build / "toystore-node", "--experimental-dump-help"]))["command"]
+node["arguments"] = [each for each in node["arguments"] if each["preferredName"]["name"] != "archive-keep"]
+flags = [each.text for each in released if each.scope == "toystore-node" and each.text.startswith("toystore-node")]
+expect(differences(flags, programs.usage(node, "toystore-node")), ["--archive-keep"])

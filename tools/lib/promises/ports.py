@@ -26,7 +26,8 @@ def promises(base_port: int) -> Iterator[Promise]:
     yield from (Promise("HTTP", text) for text in routes(description, base_port + 1))
     yield from (Promise("Redis", text) for text in commands(base_port + 2))
     yield from (Promise("atomic Redis", text) for text in commands(base_port + 3))
-    yield from (Promise("DynamoDB", text) for text in table_operations(base_port + 1))
+    for service in ("DynamoDB", "DynamoDBStreams"):
+        yield from (Promise(service, text) for text in table_operations(base_port + 1, service))
 
 
 def request(port: int, method: str, path: str) -> tuple[str, bytes]:
@@ -55,12 +56,12 @@ def routes(description: dict[str, Any], port: int) -> Iterator[str]:
                     yield route + REQUIRES + name
 
 
-def table_operations(port: int) -> Iterator[str]:
-    """Lists the operations of DynamoDB that the node performs, or whose missing parameters it complains of."""
+def table_operations(port: int, service: str = "DynamoDB") -> Iterator[str]:
+    """Lists the operations of a service that the node performs, or whose missing parameters it complains of."""
     source = "".join(file.read_text() for file in OPERATIONS_SOURCE.rglob("*.swift"))
     with closing(HTTPConnection(HOST, port, timeout=TIMEOUT)) as connection:
         for name in sorted(set(re.findall(r'"([A-Z][a-z]\w+)"', source))):
-            connection.request("POST", "/", b"{}", {"X-Amz-Target": f"DynamoDB_20120810.{name}"})
+            connection.request("POST", "/", b"{}", {"X-Amz-Target": f"{service}_20120810.{name}"})
             response = connection.getresponse()
             error = json.load(response).get("__type", "")
             if response.status == 200 or error.endswith("#ValidationException"):
