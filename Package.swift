@@ -1,21 +1,48 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// One array of settings for every target: Swift 6 mode is the package's, the rest is here.
+// The compiler's flags are here, and not in the scripts, so that `swift run`, `swift test` and the scripts share their
+// builds. CONTRIBUTING.md describes the two variables.
+
+/// Debug information takes a tenth of the compiler's time. `-Xfrontend` outranks the `-g` that SwiftPM puts last.
+let debugInformation: [String] = Context.environment["DEBUG_INFORMATION"] == nil ? ["-Xfrontend", "-gnone"] : []
+
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .treatAllWarnings(as: .error),
+    .unsafeFlags(debugInformation),
+    // One step for a module, instead of one for its interface and several for its files, saves 30 %. The compiler's
+    // remark about that cannot be turned off.
+    .unsafeFlags(
+        ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "1", "-no-emit-module-separately-wmo"],
+        .when(configuration: .debug)),
+    // The checks for exclusive access take a sixth of a request's instructions. The unit tests have them.
+    .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
-/// The embedded files are compiled into the module, as byte arrays in its `PackageResources`.
-func module(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = [], embedding files: [String] = [])
+/// No request and no bulk copy passes these targets. Without optimization, they compile in a third of the time.
+let unoptimized: Set<String> = [
+    "NodeSettings", "NodeDashboard", "toystore-node", "toystore-sim", "toystore-teardown",
+]
+
+/// An optimized program contains Swift's libraries. It then runs without Swift, and a request takes a tenth less CPU.
+let staticLinking: LinkerSetting = .unsafeFlags(
+    ["-static-stdlib"]
+        + ["CoreFoundation", "_FoundationICU", "_FoundationCShims", "_FoundationCollections", "swiftSynchronization"]
+        .map { "-l\($0)" },
+    .when(configuration: .release))
+
+func settings(of name: String) -> [SwiftSetting] {
+    settings + (unoptimized.contains(name) ? [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])] : [])
+}
+
+func module(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = [], excluding files: [String] = [])
     -> Target
 {
     .target(
-        name: name, dependencies: dependencies, path: "Modules/\(folder)/\(name)",
-        resources: files.map { .embedInCode($0) },
-        swiftSettings: settings)
+        name: name, dependencies: dependencies, path: "Modules/\(folder)/\(name)", exclude: files,
+        swiftSettings: settings(of: name))
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency] = [], excluding files: [String] = []) -> Target {
@@ -24,8 +51,12 @@ func tests(_ name: String, _ dependencies: [Target.Dependency] = [], excluding f
         path: "Tests/\(name)Tests", exclude: files, swiftSettings: settings)
 }
 
-func executable(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = []) -> Target {
-    .executableTarget(name: name, dependencies: dependencies, path: folder, swiftSettings: settings)
+func executable(_ name: String, in folder: String, _ dependencies: [Target.Dependency], excluding files: [String] = [])
+    -> Target
+{
+    .executableTarget(
+        name: name, dependencies: dependencies, path: folder, exclude: files, swiftSettings: settings(of: name),
+        linkerSettings: [staticLinking])
 }
 
 func library(_ name: String) -> Product {
@@ -199,11 +230,12 @@ let package = Package(
         module(
             "TableEngine", in: "Tables",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
-        tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems"]),
+        tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems", "IdealComponents"]),
         module(
             "DynamoProtocol", in: "Tables",
             ["StateMachines", "Hashing", "JSONText", "Ring", "RowGroups", "TableItems", "TableEngine"]),
-        tests("DynamoProtocol", ["StateMachines", "Ring", "RowGroups", "TableItems", "TableEngine"]),
+        tests(
+            "DynamoProtocol", ["StateMachines", "Ring", "RowGroups", "TableItems", "TableEngine", "IdealComponents"]),
         module(
             "NodeCore", in: "Node",
             [
@@ -218,6 +250,7 @@ let package = Package(
                 "ReplicaHandoff", "Storage",
                 "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator", "Histories",
                 "VirtualTime", "Consensus", "RowGroups", "GroupKinds", "RedisCommands", "TableEngine", "TableItems",
+                "IdealComponents",
             ], excluding: ["Traces"]),
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
@@ -228,8 +261,8 @@ let package = Package(
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         module(
             "GroupSnapshots", in: "Archiving",
-            ["PlantedBugs", "StateMachines", "VirtualTime", "Causality", "RowGroups", "TableEngine", "TableItems"]),
-        tests("GroupSnapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems"]),
+            ["PlantedBugs", "StateMachines", "Causality", "RowGroups", "TableEngine", "TableItems"]),
+        tests("GroupSnapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems", "IdealComponents"]),
         module(
             "ClusterArchive", in: "Archiving",
             [
@@ -244,12 +277,18 @@ let package = Package(
                 "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
                 "Hashing", "GroupKinds", "NodeCore", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring",
                 "RowGroups",
-                "TableEngine",
+                "TableEngine", "IdealComponents",
             ]),
         module(
             "TableTriggers", in: "Tables",
             ["PlantedBugs", "StateMachines", "Causality", "GroupSnapshots", "TableEngine", "TableItems"]),
-        tests("TableTriggers", ["GroupSnapshots", "TableEngine"]),
+        tests("TableTriggers", ["GroupSnapshots", "TableEngine", "IdealComponents"]),
+        module(
+            "IdealComponents", in: "Verification",
+            [
+                "StateMachines", "VirtualTime", "Causality", "Coordinator", "KeyQueries", "RowGroups", "TableItems",
+                "TableEngine", "GroupSnapshots", "ClusterArchive", "TableTriggers",
+            ]),
         // A system call that Swift cannot import.
         .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
         module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),
@@ -328,15 +367,8 @@ let package = Package(
         tests(
             "ClusterLoadGenerator",
             ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging]),
-        module(
-            "NodeDashboard", in: "Interfaces", [],
-            embedding: [
-                "index.html", "icon.svg", "theme.css", "parts.css", "pictures.css", "main.js", "api.js", "dom.js",
-                "format.js", "cluster.js", "summary.js", "ring.js", "charts.js", "members.js", "maintenance.js",
-                "keys.js", "bytes.js", "editor.js", "listing.js", "live.js", "explanation.js", "changes.js",
-                "tables.js", "items.js", "records.js", "attributes.js",
-                "databases.js", "collections.js", "elements.js", "entries.js", "atomic.js", "usage.js",
-            ].map { "Page/\($0)" }),
+        .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
+        module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),
         module(
@@ -347,7 +379,8 @@ let package = Package(
                 nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
                 "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
                 "AccessControl", "DynamoProtocol", "CSystemZlib", "RedisCommands", "RowGroups", "NodeDynamoAPI",
-            ], embedding: ["openapi.json"]),
+                "CEmbeddedFiles",
+            ], excluding: ["openapi.json"]),
         tests(
             "NodeHTTPAPI",
             [
@@ -412,6 +445,7 @@ let package = Package(
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
                 "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "ConnectionAdmission",
+                "IdealComponents",
             ]),
         module(
             "NodeSettings", in: "Node",
@@ -444,7 +478,7 @@ let package = Package(
                 "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
                 "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
-                "ClusterAdministration", "GroupSnapshots", "ClusterArchive", "TableTriggers",
+                "ClusterAdministration", "GroupSnapshots", "ClusterArchive", "TableTriggers", "IdealComponents",
             ]),
         tests(
             "ClusterSimulator",
@@ -501,7 +535,11 @@ let package = Package(
         // Executables
         executable(
             "toystore-node", in: "Executables/toystore-node",
-            ["PlantedBugs", "StateMachines", "ProcessOutput", "NodeSettings", "NodeDaemon", argumentParser]),
+            [
+                "PlantedBugs", "StateMachines", "ProcessOutput", "NodeSettings", "NodeDaemon", argumentParser,
+                // It has the list of the bugs.
+                .target(name: "ClusterSimulator", condition: .when(traits: ["PlantedBugs"])),
+            ]),
         tests("toystore-node", ["NodeSettings", argumentParser]),
         // Forks, which Swift cannot do.
         .target(name: "CCommandKeeper", path: "Modules/Foundation/CCommandKeeper"),
@@ -527,7 +565,7 @@ let package = Package(
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
                 "ClusterArchive",
-                "TableTriggers",
+                "TableTriggers", "IdealComponents",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",
@@ -558,9 +596,12 @@ let package = Package(
         .testTarget(
             name: "ExamplesTests",
             dependencies: [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Toystore", "Teardown",
+                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Toystore",
                 "Storage", "PosixDisk", "RPC", "WireFormat", nioCore, nioPosix,
             ], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
+        .testTarget(
+            name: "TeardownExamplesTests", dependencies: ["StateMachines", "Causality", "Coordinator", "Teardown"],
+            path: "Tests/TeardownExamplesTests", packageAccess: false, swiftSettings: settings),
         // Benchmarks
         executable(
             "toystore-cluster-demo", in: "Benchmarks/ClusterDemo",
@@ -568,12 +609,17 @@ let package = Package(
                 "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "ClusterAdministration", "RPC",
                 "Teardown", "ProcessOutput", nioCore, nioPosix,
             ]),
-        .executableTarget(
-            name: "toystore-failover", dependencies: ["StateMachines", "Coordinator", "ClusterClient", argumentParser],
-            path: "Benchmarks/Failover", exclude: ["run"], swiftSettings: settings),
+        executable(
+            "toystore-failover", in: "Benchmarks/Failover",
+            ["StateMachines", "Coordinator", "ClusterClient", argumentParser], excluding: ["run"]),
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
     ],
     swiftLanguageModes: [.v6]
 )
+
+// SwiftPM compiles all tests in order to run any. `tools/test` names the targets that it needs.
+if let wanted = Context.environment["TEST_TARGETS"]?.split(whereSeparator: \.isWhitespace) {
+    package.targets.removeAll { $0.isTest && !wanted.contains($0.name[...]) }
+}

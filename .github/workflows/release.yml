@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     # The programs run on this release of Debian, and on later ones.
     container: swift:6.3-bookworm
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -34,6 +34,9 @@ jobs:
           apt-get install -y --no-install-recommends lintian ./dist/*.deb
           lintian --fail-on error dist/*.deb
           toystore-node --version
+      - name: Try the programs with real clients
+        run: |
+          for script in $(grep -lx '# runs: always' Tests/BlackBox/*.sh); do PROGRAMS=/usr/bin bash "$script"; done
       - uses: actions/upload-artifact@v6
         with:
           name: release

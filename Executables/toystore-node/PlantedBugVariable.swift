@@ -1,5 +1,6 @@
 #if PlantedBugs
 import ArgumentParser
+import ClusterSimulator
 import FoundationEssentials
 import PlantedBugs
 
@@ -9,7 +10,7 @@ enum PlantedBugVariable {
     /// the name.
     static func apply() throws {
         guard let name = ProcessInfo.processInfo.environment["PLANTED_BUG"] else { return }
-        guard let bug = PlantedBug(rawValue: name) else {
+        guard let bug = PlantedBug.named(name) else {
             throw ValidationError("PLANTED_BUG: there is no bug «\(name)»")
         }
         PlantedBug.plant(bug)

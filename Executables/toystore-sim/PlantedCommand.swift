@@ -17,7 +17,7 @@ struct PlantedCommand: AsyncParsableCommand {
             """)
 
     private static let build =
-        "swift build -c release --traits PlantedBugs --scratch-path .build/planted --product toystore-sim"
+        "swift build -c release --traits TLS,PlantedBugs --scratch-path .build/planted --product toystore-sim"
 
     @Option(help: "Plant only this bug. (default: all)")
     var bug: String?
@@ -64,8 +64,8 @@ struct PlantedCommand: AsyncParsableCommand {
     var check: String?
 
     func validate() throws {
-        if let bug, PlantedBug(rawValue: bug) == nil {
-            let names = PlantedBug.allCases.map(\.rawValue).joined(separator: ", ")
+        if let bug, PlantedBug.named(bug) == nil {
+            let names = PlantedBug.all.map(\.name).joined(separator: ", ")
             throw ValidationError("--bug: there is no bug «\(bug)»; there are \(names)")
         }
         guard PlantedBug.isPossible else {
@@ -78,9 +78,9 @@ struct PlantedCommand: AsyncParsableCommand {
 
     func run() async throws {
         let bugs =
-            bug.flatMap { PlantedBug(rawValue: $0) }.map { [$0] }
-            ?? PlantedBug.allCases.filter { !skipRare || !$0.isRare }
-        if list { return print(bugs.map(\.rawValue).joined(separator: "\n")) }
+            bug.flatMap(PlantedBug.named).map { [$0] }
+            ?? PlantedBug.all.filter { !skipRare || !$0.isRare }
+        if list { return print(bugs.map(\.name).joined(separator: "\n")) }
         if let check {
             let verdicts = PlantedCheck(try readSeeds(NamedFile(path: check, argument: "--check"))).verdicts(of: bugs)
             for verdict in verdicts {
@@ -99,7 +99,7 @@ struct PlantedCommand: AsyncParsableCommand {
                 let (row, isFound) = script.search(
                     for: bug, seeds: firstSeed..<firstSeed + min(UInt64(seeds), .max - firstSeed))
                 print(row)
-                if !isFound { survivors.append(bug.rawValue) }
+                if !isFound { survivors.append(bug.name) }
                 continue
             }
             var results: [PlantedResult] = []
@@ -111,7 +111,7 @@ struct PlantedCommand: AsyncParsableCommand {
             if let seed {
                 recorded = recorded.filter { $0.bug != bug } + [seed]
             } else {
-                survivors.append(bug.rawValue)
+                survivors.append(bug.name)
                 for outcome in results.flatMap(\.found) {
                     print("fails WITHOUT the bug too: \(outcome.options.command)")
                 }

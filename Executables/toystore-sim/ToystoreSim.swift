@@ -14,7 +14,7 @@ import StateMachines
         version: Release.version,
         subcommands: [
             RunCommand.self, SoakCommand.self, KeptCommand.self, ShrinkCommand.self, ExploreCommand.self,
-            ExploreRegistersCommand.self, ReproduceCommand.self, PlantedCommand.self,
+            ExploreRegistersCommand.self, ReproduceCommand.self, PlantedCommand.self, ScriptsCommand.self,
         ])
 
     static func main() async {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # A node whose seed does not answer waits, and logs that. It ends on SIGTERM, and joins once the seed is there. The same
 # holds if the name of the seed, or the name that the node advertises, does not resolve yet, as in Kubernetes.
 # A node with a loopback address does not wait for a seed on another machine.

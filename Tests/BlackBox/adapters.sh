@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: alone
 # The adapters pass their tests, and a program gets them by their folder, or by the repository's URL with a trait.
 # Without the trait, Hummingbird is not fetched. Compiling Hummingbird takes a minute, and our modules with it two.
 set -uo pipefail
@@ -10,7 +10,7 @@ package=${root##*/}
 
 [[ -e .build/checkouts/hummingbird ]] && fail "a build without the trait has fetched Hummingbird"
 
-options=("${test_options[@]}" --scratch-path "$root/.build")
+options=(--scratch-path "$root/.build")
 with_copy swift build "${options[@]}" --package-path "$root/Modules/Adapters" --build-tests >"$folder/log" 2>&1 ||
     fail "the adapters do not build" "$folder/log"
 with_copy swift test "${options[@]}" --package-path "$root/Modules/Adapters" --skip-build --no-parallel \
@@ -57,8 +57,10 @@ runs byPath
 repository=(git -C "$folder/toystore" -c user.name=test -c user.email=test@example.org -c commit.gpgSign=false)
 mkdir "$folder/toystore"
 tar -c --exclude .build Package.swift Modules Executables Benchmarks Tests | tar -x -C "$folder/toystore" || exit 1
-"${repository[@]}" init -q -b main && "${repository[@]}" add . && "${repository[@]}" commit -q -m files || exit 1
-url=".package(url: \"file://$folder/toystore\", branch: \"main\""
+"${repository[@]}" init -q -b main && "${repository[@]}" add . && "${repository[@]}" commit -q -m files &&
+    "${repository[@]}" tag --no-sign 1.0.0 || exit 1
+# By a version, for which SwiftPM is strictest about the flags in a manifest.
+url=".package(url: \"file://$folder/toystore\", from: \"1.0.0\""
 
 program byURL "$url, traits: [\"Hummingbird\"])" toystore toystore
 runs byURL

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: in-turn
+# runs: release
 # An archive in a folder undoes mistakes, serves DynamoDB's backups, and brings all data and the tokens into another
 # cluster. Wrong keys, places and files get clear errors, and change nothing. An operator can repair and replace it.
 # shellcheck source=Tests/BlackBox/lib/archive.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Three nodes are backed up while they take writes, and restored into new clusters of one node and of four. In the same
 # cluster, a restore does not revive what was deleted and reaped, and --as-writes does.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # A firewall passes TCP and blocks UDP. For 20 s every node accepts writes that need all replicas, no member is reported
 # as unreachable, and the log names UDP. When UDP works again, the log says so.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"

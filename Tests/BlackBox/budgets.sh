@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # A put and a get at the Redis port stay within their budgets of allocations, and of calls that read or write. Requests
 # for a table and a push at the atomic port also have budgets of rounds, which read or write a head or a page, and of
 # the bytes that all nodes log.
@@ -7,11 +7,7 @@
 # One request is in flight, so nothing is shared in a batch. A budget is a little above the count. Lower it with a
 # change that saves some.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    source tools/lib/builds.sh
-    build_programs toystore-node >/dev/null || exit 1
-    PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source Tests/BlackBox/lib/nodes.sh
 require_packages python3 curl jq || exit 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Certificates, keys and CAs as people have them: a node and the command line take what OpenSSL takes, or say why
 # not. Then clients of TLS 1.2, and a token for one database of Redis.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Segments are overwritten with zeros. Their keys are answered as damaged, never as absent; the log and the status count
 # them; and values that are written again can be read.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -14,7 +14,9 @@ source "$here/lib/nodes.sh"
 require_packages curl iproute2 lintian mmdebstrap redis-tools systemd-container || exit 1
 
 if [[ -z ${PACKAGE-} ]]; then
-    "$root/tools/release" "$folder" >"$folder/making.log" 2>&1 || fail "tools/release fails" "$folder/making.log"
+    cd "$root" && source Tests/BlackBox/lib/optimized.sh
+    tools/release --programs "$PROGRAMS" "$folder" >"$folder/making.log" 2>&1 ||
+        fail "tools/release fails" "$folder/making.log"
     PACKAGE=$(tail -n 2 "$folder/making.log" | head -n 1)
 fi
 lintian --fail-on error "$PACKAGE" >"$folder/lintian.log" 2>&1 &

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # With a token that has no grant, every command of toystore that needs one ends with 6. Python's handler of Basic
 # authentication logs in after the node's challenge.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

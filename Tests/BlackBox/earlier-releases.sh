@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # What tools/record-release has had a release write can be read whole: a data directory after a clean stop and after a
 # kill, a backup and an export. A member delivers the hints in its directory. From 0.5 on, there are also a table and
 # an atomic database.

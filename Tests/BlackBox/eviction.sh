@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # With --evict-after, a member that stays down is removed, its copies are restored, and it cannot start again. The next
 # one is not removed, because too few members would remain, and the status says so.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

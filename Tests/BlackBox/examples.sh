@@ -20,7 +20,7 @@ shown() {
 
 # tested NAME: prints the code of a test between `// example: NAME` and `// end`, without its indentation.
 tested() {
-    cat Tests/ExamplesTests/*.swift Modules/Adapters/Tests/*/*.swift | awk -v name="$1" '
+    cat Tests/*ExamplesTests/*.swift Modules/Adapters/Tests/*/*.swift | awk -v name="$1" '
         $1 == "//" && $2 == "example:" && $3 == name { inside = 1; next }
         inside && /^ *\/\/ end$/ { exit }
         inside { sub(/^        /, ""); print }'

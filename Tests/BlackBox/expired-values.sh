@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node reclaims the disk space of expired values, even if there are no further writes, or if it is stopped or killed
 # in the meantime. Values that do not expire stay.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # A byte is flipped in each file of one of five nodes while a client writes. No acknowledged write is lost, and no wrong
 # value is served: neither while the node runs, nor after its restart. (In Jepsen's test of NATS 2.12.1, one flipped bit
 # at one of five nodes lost half of the writes.)

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Three new nodes with the same seeds and --expect 3 form one cluster, although one of them is killed meanwhile. The
 # whole cluster starts again after kill -9. New nodes without --expect log what to do.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

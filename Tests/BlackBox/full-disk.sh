@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node on a small disk is filled until it rejects values, and reports that they were not written. After deletes it
 # accepts values again. Every start logs one line about the store.
 if [[ -z ${TOYSTORE_TEST_NAMESPACE-} ]]; then

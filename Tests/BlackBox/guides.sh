@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # The commands of the README and of the guides work as they are written, and print what these show. Each document has a
 # network of its own, so its addresses and ports are free. guides/document.py describes the blocks and their markers.
 #

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # The checks of health fail at a node without a quorum, and at two nodes that have removed each other.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

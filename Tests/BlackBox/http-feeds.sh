@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # With curl alone: keys are listed in their order, a read waits for a key, and a feed continues a listing, by long poll
 # and as a stream that resumes at another node. A stop ends the waits, and a cursor from before a reaping gets a 410.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

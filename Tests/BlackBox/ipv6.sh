@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A cluster works over IPv6: seeds, gossip, peers, HTTP, the command line, the benchmark and the export of spans.
 # Addresses are printed with brackets, and can be passed back. A member with an IPv4 address can join too.
 #

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Keys are listed while a member joins and while members are dead, and deleted by their prefix. An export is interrupted
 # and resumed, and imported twice into a cluster with other partitions, replicas and hash, which then has the same data.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

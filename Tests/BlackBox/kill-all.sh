@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Three nodes take writes over HTTP, are killed with -9 at the same time, and start again: every acknowledged write can
 # be read through each node. At the end, each node stops within 10 s of SIGTERM, with exit code 0.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Members come and go while all keys can be read: one leaves and its process ends by itself, another is told to stay.
 # New nodes take the places of a failed member and of a running one, and get exactly their shares. A removed node does
 # not start again. Another new node waits until an operator admits it.

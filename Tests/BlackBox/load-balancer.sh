@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Debian's HAProxy, with the configuration of QueueRecipes.md, frees a worker that waits at a frozen node, and keeps
 # tables and queues at one address.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

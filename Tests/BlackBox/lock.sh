@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # `toystore lock` runs one command at a time, as if a shell had started it, and no process of it outlives the lock.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node that may open only a few files keeps serving while far more clients connect and stay idle: it
 # accepts writes, answers health checks, and closes the longest idle connections. With a limit that is too
 # low it does not start, and says why. It raises the soft limit up to the hard one.

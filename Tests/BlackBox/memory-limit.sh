@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # A node that is short of memory refuses new keys, serves reads and deletes, says why, and starts again.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Prometheus scrapes a node with a secret as the guide configures it, also after a rotation, and not without the token.
 # It raises the alerts for a certificate that is about to expire, and for a file that cannot be reloaded.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The metrics of three nodes have the values that their traffic implies: while all run, while one is dead, and after it
 # has returned with a damaged record. Prometheus' own tools accept both formats, the alert rules and the dashboard's
 # queries. Databases and tables count what their clients do, and nothing of their upkeep.

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node that cannot load a library for scripts names its package, and serves all that does not need it.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Members are known by names, as in Kubernetes. One is killed, and starts again at another address, to which its name
 # now resolves: the others, which keep running, find it there within 10 s. Then all are killed and move, the seed last.
 # It knows only old addresses, so the two others have to resolve its name again.

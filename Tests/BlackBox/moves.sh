@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Three nodes are killed with -9 and start again at other addresses, with correct seeds: they serve again within 10 s.
 # So do two of three that move while the third is dead, and two that swap their ports. When two of three are dead, the
 # last one reports within 8 s that they cannot be reached.

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # As the first process of a container, a node ends with 0 on SIGTERM and SIGINT: while it reads its configuration, while
 # it waits for its disk, and while it serves. It has an event loop for each core that it may use.
 # shellcheck source=tools/lib/install.sh

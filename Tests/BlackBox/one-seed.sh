@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# runs: simulation
+# runs: ci
 # A seed determines a run: debug and release builds, and processes in which sets and dictionaries iterate in another
 # order, have the same trace hash.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
 source tools/lib/builds.sh
-build_simulator || exit 1
-debug=$(swift build --show-bin-path)/toystore-sim
+build_programs planted toystore-sim || exit 1
+debug=${PROGRAMS:-${built[debug]}}/toystore-sim
 if [[ ! -x $debug ]]; then
     echo "there is no $debug: build it first (swift build)" >&2
     exit 1

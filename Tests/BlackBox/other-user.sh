@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Two nodes of a user without privileges form a cluster, and serve requests.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 if ((EUID != 0)); then

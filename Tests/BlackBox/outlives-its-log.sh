@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node keeps serving if its standard output or standard error cannot be written or is not read: it takes a put,
 # answers a get, and stops within 10 s of SIGTERM, with exit code 0. With --log-format json, each line is an object.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

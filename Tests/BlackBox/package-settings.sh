@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The commands in the settings of the Debian package close its node, which says until their last one that it is open.
 # The launcher for other supervisors reads those settings as systemd does.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

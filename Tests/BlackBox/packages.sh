@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: background
+# runs: alone
 # Other packages can depend on this one: the README's replicated map builds and loses nothing, a package whose targets
 # have the same names as ours builds and runs with `Toystore` and with a single module, the trait ConfigReader works,
 # and a package that requires newer versions of our dependencies resolves.
@@ -12,10 +12,9 @@ package=${root##*/}
 # -- The README's replicated map --
 
 cp -r Tests/BlackBox/replicated-map "$folder/map" || exit 1
-# With the trait of the tests' build, so that our modules are not compiled again.
-sed -i "s#\"../toystore\"#\"$root\", traits: [\"TLS\"]#; s#package: \"toystore\"#package: \"$package\"#" \
+sed -i "s#\"../toystore\"#\"$root\"#; s#package: \"toystore\"#package: \"$package\"#" \
     "$folder/map/Package.swift"
-with_copy swift build "${test_options[@]}" --package-path map --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
+with_copy swift build --package-path map --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
     fail "the README's replicated map does not build" "$folder/log"
 PROGRAMS=$root/.build/debug bash Tests/BlackBox/lib/replicated-map.sh "$folder/build/debug/map" || exit 1
 
@@ -95,7 +94,7 @@ import ToystoreRing
     }
 }
 SWIFT
-with_copy swift build "${test_options[@]}" --package-path shop --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
+with_copy swift build --package-path shop --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
     fail "a package with targets named ${own[*]} does not build" "$folder/log"
 said=$(with_copy "$root/.build/debug/shop" 2>"$folder/log") ||
     fail "the program against Toystore has failed" "$folder/log"

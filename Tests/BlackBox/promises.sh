@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # The debug build has all that earlier releases have promised: library products and their public API, subcommands and
 # flags, the node's variables and configuration keys, HTTP routes, DynamoDB's operations and Redis commands.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

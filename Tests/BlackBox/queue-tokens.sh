@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # At the atomic Redis port, a token with --channel reaches only its channels, and a revoked worker takes no job.
 # The Sentinel port needs TLS and a token too.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Keys are deleted while a replica is down, and reaped after its return. Then an old copy of a data directory is put
 # back, with their values and hints for them. They are never readable again, until an operator restores one.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The recipes for Python and JavaScript, as their guide has them, stay right if responses are lost, keys have siblings
 # and feeds break off. guides.sh runs the guide's own examples.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # Backups and exports have each database of the atomic Redis port as it was at one instant. Restores and imports change
 # all of it or nothing, and only if they may. Tokens reach only the databases that they name.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Random commands at the atomic Redis ports of three nodes have the replies, keyspace notifications and effects that
 # they have at Redis. SEED and COUNT draw others, and ELEMENTS is the size of the large collections. Arguments, such as
 # --keep-going, are those of redis-differential/atomic.py.

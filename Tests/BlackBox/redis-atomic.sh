@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Atomic Redis commands on four nodes: no increment is lost, and a lock has one winner.
 # Without a majority of a key's owners they are refused, while plain writes go on, except at a node that is strict.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

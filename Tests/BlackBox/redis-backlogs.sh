@@ -7,10 +7,7 @@
 #
 # SCALES multiply the sizes ("1 10"). TARGETS can leave out one side ("redis toystore").
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
-    PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source Tests/BlackBox/lib/redis.sh
 queues=$root/Tests/BlackBox/redis-queues

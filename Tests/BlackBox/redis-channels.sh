@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # redis-py's subscribers get the messages that are published at another node, and Celery's result backend works with its
 # default settings. Redis passes the same checks.
 # shellcheck source=Tests/BlackBox/lib/redis.sh

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Widespread Redis clients work with their default settings: phpredis and node-redis scan each key once, and the cluster
 # client of redis-py survives the death of its only seed. A pipeline that is too large ends with the reason.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -5,8 +5,7 @@
 # shellcheck source=Tests/BlackBox/lib/moving.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/moving.sh"
 queues=$root/Tests/BlackBox/redis-queues celery=$root/.build/venv-queues
-{ [[ -x $celery/bin/pip ]] || /usr/bin/python3 -m venv "$celery"; } &&
-    "$celery/bin/pip" install --quiet --no-compile --no-deps --requirement "$queues/requirements.txt" || exit 1
+pip_install "$celery" --no-deps --requirement "$queues/requirements.txt" || exit 1
 
 start_redis source --repl-diskless-sync yes --repl-diskless-sync-delay 0
 source=$port url=redis://127.0.0.1:$port

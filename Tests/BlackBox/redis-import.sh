@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Each key, value and expiry of Debian's Redis arrives at both ports, and goes back with DUMP. What cannot arrive is
 # named, and a damaged file changes nothing.
 # shellcheck source=Tests/BlackBox/lib/moving.sh

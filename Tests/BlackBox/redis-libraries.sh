@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Python's sessions, caches, locks and rate limits work with three nodes, and django-redis loses no increment when one
 # is killed. Some random commands get the replies of Redis. redis-parity.sh does more of both before a release.
 # shellcheck source=Tests/BlackBox/lib/redis.sh

@@ -3,11 +3,7 @@
 # PHP's sessions, the cache of Rails, Rack::Attack and Prometheus' exporter work with three nodes. Redis passes the same
 # checks, and those of Python's libraries. 100,000 random commands get the replies of Redis; SEED and COUNT draw others.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    # A debug build would take minutes for these commands.
-    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
-    PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source Tests/BlackBox/lib/redis.sh
 exporter=$root/.build/redis-exporter

@@ -1,14 +1,11 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # Clients of one node's atomic Redis port see only pauses while each other node is killed and a new one joins: no job is
 # lost or repeated, and transfers add up. Without a majority they get errors, and the data survives a kill of all nodes.
 #
 # COUNT is the least number of jobs (10,000). The load goes on for as long as the faults take.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
-    PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source Tests/BlackBox/lib/redis.sh
 require_packages python3-venv && require_python_package "$venv" redis 'redis>=5' || exit 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Celery, BullMQ and Sidekiq run each job once at the atomic Redis port, with producers and workers at different nodes.
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"

@@ -1,13 +1,10 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # Producers and workers with the settings of QueueRecipes.md go on by themselves after each node is killed in turn, and
 # after a minute without a majority. The Sentinels agree, and a node that returns does not take its clients back.
 # Celery's worker is restarted if a kill ends it, as a supervisor would do.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
-    PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source Tests/BlackBox/lib/redis.sh
 venv=$root/.build/venv-queues

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node that cannot start gives the reason in a sentence, and exits with an error.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # What an operator sees of atomic operations: their metrics, the registers of a key, counters and locks in another
 # cluster after a restore or an import, and a node that waits for a holder because of --trust-disk-after.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

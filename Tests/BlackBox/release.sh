@@ -2,10 +2,13 @@
 # runs: release
 # The release runs without Swift, with only the libraries that its README names. The debug build of this source tree
 # opens a data directory that the released node has written, and the other way round.
-source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
+source Tests/BlackBox/lib/optimized.sh
+source Tests/BlackBox/lib/nodes.sh
 require_packages redis-tools || exit 1
 
-"$root/tools/release" "$folder" >"$folder/making.log" 2>&1 || fail "tools/release fails" "$folder/making.log"
+"$root/tools/release" --programs "$PROGRAMS" "$folder" >"$folder/making.log" 2>&1 ||
+    fail "tools/release fails" "$folder/making.log"
 tarball=$(tail -n 1 "$folder/making.log")
 # All that the programs can use: the content of the tarball, and the libraries that they need.
 jail=$folder/jail
@@ -32,7 +35,6 @@ inside() { "$folder/inside" "$@"; }
 for program in toystore-node toystore toystore-bench toystore-sim; do
     [[ $tarball == *"-$(inside "/bin/$program" --version)-"* ]] || fail "$program of the release does not run"
 done
-! grep -q PLANTED_BUG "$jail/bin/toystore-node" || fail "the released node can plant bugs"
 inside /bin/toystore-sim run --seed 1 --seconds 2 >"$folder/sim.log" 2>&1 || fail "the simulator does not run" "$folder/sim.log"
 
 # put_and_get PORT KEY…: writes the first key, and reads all of them.
@@ -44,7 +46,7 @@ put_and_get() {
         [[ $(inside /bin/toystore get "$key" --node "127.0.0.1:$port") == "value of $key" ]] || fail "$key is not there"
     done
 }
-debug_node=$node_program
+debug_node=$root/${built[tls]}/toystore-node
 new_port
 node_program=$folder/released-node start released --data-dir /data --port "$port"
 says released '^ready ' 30

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A node loses writes and a delete, and nobody has a hint for them. Anti-entropy counts and repairs them without a read.
 # Then a byte of a value that nobody reads is flipped, and the scrub finds it.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

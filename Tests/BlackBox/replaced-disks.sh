@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Two of three members lose their disks, one after the other, and start again as new members. Once the old ones are
 # removed, all keys can be read and written again, and every member has its data.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A backup is restored into a cluster whose new owners do not hold their partitions yet. Reads find all keys at once.
 # shellcheck disable=SC1091,SC2154 # lib/nodes.sh sets the variables.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

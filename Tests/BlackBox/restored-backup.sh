@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The line that each start logs about the store has the numbers of what was found: after a clean stop, after a kill, and
 # after a kill during a write. After a backup was restored, it has those of the backup, and a warning follows.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # An owner is killed, misses writes, and returns. Before it has their hints, it coordinates deletes and puts without a
 # context, over HTTP and the Redis protocol: no deleted key is left, and no key has siblings.
 # shellcheck source=/dev/null disable=SC2154

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # A cluster that has a secret from its birth: real clients accept it, a capture shows nothing, mistakes are explained at
 # both ends, and its tokens survive new addresses, wrong clocks, a lost secret, the loss of nodes, and a restore.
 venv=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/.build/venv-security

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # Under load, a plaintext cluster becomes secure, rotates its secret, and then gets and rotates a certificate of its
 # own, and no operation fails. With KILLS=1, a random node is killed at each step: nobody is locked out or loses data.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

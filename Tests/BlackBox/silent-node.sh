@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: quiet
+# runs: alone
 # One of five nodes stops for 7 s without a word: first its process (SIGSTOP), then its network. Writes through the
 # other nodes continue: other owners coordinate those that the silent node would have coordinated.
 #

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A name server that does not answer for some seeds holds up neither a join nor a stop. A node advertises the address of
 # its name on which it listens, and warns if that name moves.
 # shellcheck source=tools/lib/install.sh

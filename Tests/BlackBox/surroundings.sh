@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The programs in unusual surroundings: under a preloaded library, on a machine with a wrong clock, as process 1, with
 # pipes for files, and at the wrong port.
 # shellcheck disable=SC1091,SC2154 # lib/nodes.sh sets the variables.

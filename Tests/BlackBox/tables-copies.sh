@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # Exports and backups have every item of a table, and backups its definition. An import names a bad line. A restore
 # neither merges nor revives a table, and one that is interrupted leaves no table. It changes the number of shards.
 # shellcheck source=Tests/BlackBox/lib/tables.sh

@@ -1,15 +1,12 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # boto3 uses tables at each of five nodes, with its own retries, during kills, a network partition, a join and a leave.
 # Transfers keep their sum, each successful call counts once and each failed one at most once, a global index equals its
 # table, and no intent is left. Backups and exports have whole transfers, even if their node dies.
 #
 # COUNT is the least number of successes of each kind of call between two faults (50).
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
-if [[ -z ${PROGRAMS-} ]]; then
-    source tools/lib/builds.sh && build_programs toystore-node toystore || exit 1
-    export PROGRAMS=$PWD/$static_programs
-fi
+source Tests/BlackBox/lib/optimized.sh
 # The namespace has no network from which to install the clients.
 bash -c 'source Tests/BlackBox/lib/tables.sh && require_aws_clients' || exit 1
 BASH_ARGV0=Tests/BlackBox/tables-faults.sh

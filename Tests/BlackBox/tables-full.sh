@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # With a full disk, and at the limit on memory, writes to tables fail with the cause and have no effect. Reads,
 # DeleteItem and DeleteTable work, and then writes do again. A restore that fills the disk leaves the old table.
 lib=$(dirname "${BASH_SOURCE[0]}")/lib

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # An import takes items as AWS writes them, and does not pass for complete if some are missing. An export of the keys
 # names the other data. The commands in their messages work as they are printed.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # boto3, the AWS CLI and PynamoDB work over TLS with signatures, within their grants. Their keys outlast a rotation of
 # the secret, and neither a disk nor a backup can sign without it.
 # shellcheck source=Tests/BlackBox/lib/tables.sh

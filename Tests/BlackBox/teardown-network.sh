@@ -9,9 +9,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/traces.sh"
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd) || exit 1
 require_packages iproute2 || exit 1
 
-tests=$(cd "$root" && swift build --show-bin-path)/toystorePackageTests.xctest
+tests=$root/.build/tls/debug/toystorePackageTests.xctest
 if [[ ! -x $tests ]]; then
-    echo "there is no $tests: build it first (swift build --build-tests)" >&2
+    echo "there is no $tests: run tools/test --filter teardown-network" >&2
     exit 1
 fi
 folder=$(mktemp -d)

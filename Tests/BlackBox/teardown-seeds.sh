@@ -1,16 +1,15 @@
 #!/usr/bin/env bash
-# runs: optimized
+# runs: release
 # Nine minutes of real clusters under faults. Together, the seeds draw every class that the nodes are meant to survive.
-source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-cd "$root" || exit 1
-source tools/lib/builds.sh
-teardown=$(dirname "$node_program")/toystore-teardown
+cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
+teardown=${PROGRAMS:-.build/debug}/toystore-teardown
+source Tests/BlackBox/lib/optimized.sh
+source Tests/BlackBox/lib/nodes.sh
 [[ -x $teardown ]] || fail "there is no $teardown: build it first (swift build --product toystore-teardown)"
-build_programs toystore-node >"$folder/build.log" 2>&1 || fail "the nodes cannot be built" "$folder/build.log"
 
 # passes_with SEED OPTION…: a run with these options breaks no rule.
 passes_with() {
-    "$teardown" run --seed "$@" --nodes 4 --seconds 30 --node "$static_programs/toystore-node" \
+    "$teardown" run --seed "$@" --nodes 4 --seconds 30 --node "$node_program" \
         >"$folder/run.log" 2>"$folder/progress.log" || fail "seed $*: $(head -n 40 "$folder/run.log")"
     tail -n 1 "$folder/run.log"
 }

@@ -9,8 +9,8 @@ if ((EUID != 0)); then
     exit 0
 fi
 require_packages iproute2 || exit 1
-tests=$(dirname "$node_program")/toystorePackageTests.xctest
-[[ -x $tests ]] || fail "there is no $tests: build it first (swift build --build-tests)"
+tests=$root/${built[tls]}/toystorePackageTests.xctest
+[[ -x $tests ]] || fail "there is no $tests: run tools/test --filter teardown-split"
 
 TOYSTORE_TEST_SANDBOX=tests TEARDOWN_NODE=$node_program TEARDOWN_FOLDER=$folder \
     timeout -k 10 300 "$tests" --testing-library swift-testing \

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # A put with a traceparent is one trace over the logs of the nodes that take part in it, and no other request leaves a
 # line. A dead replica shows in the trace, a client cannot flood the log, and a collector gets spans over OTLP.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

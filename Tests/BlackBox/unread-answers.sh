@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Clients that request large values and do not read them cannot make a node's memory grow without bound: they are
 # disconnected, others are served meanwhile, and the memory is returned to the system.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # Every command whose output is lost reports that and exits with an error: on a full disk, and with its output closed.
 # If the reader stops early, as head does, the command ends silently.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # `toystore watch --prefix` misses no final state, deletes included, while the node that it reads from is killed, a
 # member joins and another leaves. A watch resumes from a cursor, and keys are listed in their order.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: promise
+# runs: ci
 # Gets, listings, waits, feeds, watches, exports and Redis clients agree on what is deleted, expired or restored. No
 # interface stores a collection that Redis clients could not read.
 # shellcheck source=Tests/BlackBox/lib/secure.sh

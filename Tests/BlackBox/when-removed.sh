@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # The preStop hook of the container lets a node leave if its StatefulSet is scaled down, and in no other case. A script
 # stands in for curl, and answers as Kubernetes would.
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"

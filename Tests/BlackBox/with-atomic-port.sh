@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# runs: release
 # The script with which the packages start a node switches the atomic Redis port on at base + 3, unless the settings say
 # otherwise.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh

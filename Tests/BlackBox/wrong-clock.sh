@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: beside
+# runs: release
 # One of three nodes has a clock that is an hour behind, then correct, then a day ahead. Values with a time to live
 # expire on time at every node, whichever node took them, and the log and the status report the wrong clock. A lock
 # holds if that node starts while another is down.

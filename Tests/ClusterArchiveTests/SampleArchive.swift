@@ -1,5 +1,6 @@
 import GroupSnapshots
 import Hashing
+import IdealComponents
 import StateMachines
 
 @testable import ClusterArchive

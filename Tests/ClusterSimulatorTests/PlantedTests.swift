@@ -1,4 +1,5 @@
 import ClusterSimulator
+import Foundation
 import Histories
 import PlantedBugs
 import Testing
@@ -17,10 +18,29 @@ import Testing
         #expect(PlantedSeed("commitDoesNotSync\tenoughCopies\t--weather fine") == nil)
     }
 
+    @Test func `the list has each bug that a module declares or plants, once`() throws {
+        let modules = URL(fileURLWithPath: #filePath + "/../../../Modules").standardized.path
+        var declared: [String] = []
+        var planted: Set<String> = []
+        for path in try FileManager.default.subpathsOfDirectory(atPath: modules)
+        where path.hasSuffix(".swift") && !path.contains(".build/") {
+            let text = try NSString(contentsOfFile: "\(modules)/\(path)", encoding: String.Encoding.utf8.rawValue)
+            func names(_ pattern: String) throws -> [String] {
+                try NSRegularExpression(pattern: pattern)
+                    .matches(in: String(text), range: NSRange(location: 0, length: text.length))
+                    .map { text.substring(with: $0.range(at: 1)) }
+            }
+            declared += try names(#"static var (\w+): PlantedBug \{"#)
+            planted.formUnion(try names(#"PlantedBug\s*\.(\w+)\s*\.isPlanted"#))
+        }
+        #expect(PlantedBug.all.map(\.name) == declared.sorted())
+        #expect(planted == Set(declared))
+    }
+
     #if !PlantedBugs
     @Test func `a build without the trait cannot plant bugs`() {
         #expect(!PlantedBug.isPossible)
-        for bug in PlantedBug.allCases {
+        for bug in PlantedBug.all {
             PlantedBug.plant(bug)
             #expect(!bug.isPlanted)
         }

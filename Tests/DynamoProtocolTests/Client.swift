@@ -1,5 +1,6 @@
 import DynamoProtocol
 import Foundation
+import IdealComponents
 import StateMachines
 import TableEngine
 import Testing

@@ -1,4 +1,5 @@
 import DynamoProtocol
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

@@ -1,3 +1,4 @@
+import IdealComponents
 import Ring
 import StateMachines
 import TableEngine

@@ -1,4 +1,5 @@
 import DynamoProtocol
+import IdealComponents
 import StateMachines
 import TableEngine
 import TableItems

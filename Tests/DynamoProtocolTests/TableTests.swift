@@ -1,3 +1,4 @@
+import IdealComponents
 import StateMachines
 import TableItems
 import Testing

@@ -1,3 +1,4 @@
+import IdealComponents
 import JSONText
 import StateMachines
 import TableEngine

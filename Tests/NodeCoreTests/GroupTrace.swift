@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import GroupKinds
+import IdealComponents
 import RedisCommands
 import StateMachines
 import TableItems

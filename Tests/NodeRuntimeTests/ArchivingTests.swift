@@ -3,6 +3,7 @@ import ClusterArchive
 import Coordinator
 import Foundation
 import GroupSnapshots
+import IdealComponents
 import NIOCore
 import NodeCore
 import NodeGate

@@ -1,3 +1,4 @@
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableItems

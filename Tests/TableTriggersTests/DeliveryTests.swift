@@ -1,3 +1,4 @@
+import IdealComponents
 import TableTriggers
 import Testing
 

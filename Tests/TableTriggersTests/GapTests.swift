@@ -1,3 +1,4 @@
+import IdealComponents
 import TableEngine
 import TableTriggers
 import Testing

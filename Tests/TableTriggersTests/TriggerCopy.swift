@@ -1,4 +1,5 @@
 import GroupSnapshots
+import IdealComponents
 import TableTriggers
 
 /// A running copy of a trigger, and what it has done. Records are given by the numbers of their writes.

@@ -2,6 +2,7 @@ import Causality
 import ClusterArchive
 import FoundationEssentials
 import GroupSnapshots
+import IdealComponents
 import StateMachines
 
 /// An archive of the cluster with the ID 1 in a temporary folder. Point n has the time of n minutes after 1970.

@@ -41,11 +41,17 @@ unpack_package() {
     return 1
 }
 
+# pip_install VENV ARGUMENT…: installs into a virtual environment, which it creates if necessary. Another script may be
+# installing too.
+pip_install() (
+    mkdir -p "$1" && exec 9<"$1" && flock 9 || exit
+    { [[ -x $1/bin/pip ]] || /usr/bin/python3 -m venv "$1"; } && "$1/bin/pip" install --quiet --no-compile "${@:2}"
+)
+
 # require_python_package VENV MODULE REQUIREMENT: installs a package from PyPI into a virtual environment, if it is
 # missing there. Needs the Debian package python3-venv.
 require_python_package() {
-    { [[ -x $1/bin/pip ]] || /usr/bin/python3 -m venv "$1"; } &&
-        { "$1/bin/python" -c "import $2" 2>/dev/null || "$1/bin/pip" install --quiet "$3"; } && return
+    { [[ -d $1 ]] && flock "$1" "$1/bin/python" -c "import $2" 2>/dev/null || pip_install "$1" "$3"; } && return
     echo "$3 could not be installed in $1; see the output above" >&2
     return 1
 }

@@ -14,6 +14,25 @@ attempt() {
     echo "FAILED: $1 (exit code $status)" | tee -a "$logs/failures" >&2
 }
 
+# The folder with a file for each check that has passed, if the run can be resumed.
+passed=
+
+# resume_from FOLDER: has `once` leave out what has passed with the same files, and record what passes now.
+resume_from() {
+    local tree
+    tree=$(export GIT_INDEX_FILE=$logs/index && git add -A && git write-tree) || return
+    passed=$1/$tree
+    [[ -d $passed ]] || { rm -rf "$1" && mkdir -p "$passed"; }
+}
+
+# once NAME COMMAND…: attempts a check, unless it has passed in the run that this one resumes.
+once() {
+    local record=${passed:+$passed/${1//\//:}}
+    if [[ -e $record ]]; then echo "passed before: $1"; else attempt "$1" recording "$record" "${@:2}"; fi
+}
+
+recording() { "${@:2}" && { [[ -z $1 ]] || touch "$1"; }; }
+
 # stage NAME ADVICE COMMAND…: attempts the command. If that fails, prints the advice and ends this script.
 stage() {
     local name=$1 advice=$2 begun=$SECONDS status=0
@@ -26,6 +45,9 @@ stage() {
     fi
     results+=("$name $((SECONDS - begun)) s")
 }
+
+# essential_stage NAME ADVICE COMMAND…: a stage that later ones need, so that its failure ends any run.
+essential_stage() { keeps_going=0 stage "$@"; }
 
 # Long jobs that only need processor time run in the background, beside tests that mostly wait.
 declare -A jobs=()
@@ -79,7 +101,9 @@ summarize() {
     if [[ -e $logs/failures ]]; then
         echo "== $0 failed after $((SECONDS - started)) s: ${summary:2}" >&2
         cat "$logs/failures" >&2
+        [[ -z $passed ]] || echo "The same command repeats only these, as long as no file changes." >&2
         return 1
     fi
+    [[ -z $passed ]] || rm -r "$passed"
     echo "== $0 passed in $((SECONDS - started)) s: ${summary:2}"
 }

@@ -1,15 +1,12 @@
 # shellcheck shell=bash disable=SC2034
-# The black-box scripts and the optimized simulator, as tools/test and .ci/run run them. Sourced in the root, not run.
-
-# One optimized build for all scripts, in place of two. Only those for a release build the programs as they ship.
-export SHARED_BUILD=1
+# What tools/test and .ci/run share: the black-box scripts, the simulator, and the stages of CI. Sourced in the root.
 source tools/lib/builds.sh
 source tools/lib/stages.sh
+source tools/lib/unit-tests.sh
 
+build_advice="See the compiler's errors above; warnings are errors."
 script_advice="The last script above has failed."
 seed_advice="See above for the seed and the rule; toystore-sim run --seed prints the story."
-# Only the scripts whose names contain this are run.
-filter=
 
 # Prints the files that differ from the upstream branch, or from the last commit if there is no such branch.
 changed_files() {
@@ -18,61 +15,78 @@ changed_files() {
     git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard
 }
 
-# blackbox KIND…: runs the scripts with the line `# runs: KIND`; Tests/README.md has the kinds.
-blackbox() {
-    local kind script own begun
-    for kind in "$@"; do
-        for script in Tests/BlackBox/*.sh; do
-            own=$(sed -n 's/^# runs: //p' "$script")
-            [[ ${own:-in-turn} == "$kind" && ${script##*/} == *"$filter"* ]] || continue
-            # Another lane may have taken it.
-            [[ -z ${lane-} ]] || mkdir "$logs/${script##*/}" 2>/dev/null || continue
-            echo "-- $script"
-            begun=$SECONDS
-            attempt "$script" bash "$script" || return
-            echo "   $((SECONDS - begun)) s"
-        done
+# scripts KIND: prints the scripts with the line `# runs: KIND`; Tests/README.md has the kinds.
+scripts() { grep -lxE "# runs: ($1)" Tests/BlackBox/*.sh; }
+
+# run_scripts BUILD SCRIPT…: runs these scripts in turn, with the programs of this build.
+run_scripts() {
+    local script begun
+    for script in "${@:2}"; do
+        # Another lane may have taken it.
+        [[ -z ${lane-} ]] || mkdir "$logs/${script##*/}" 2>/dev/null || continue
+        echo "-- $script"
+        begun=$SECONDS
+        once "PROGRAMS=\$PWD/${built[$1]} bash $script" env "PROGRAMS=$PWD/${built[$1]}" bash "$script" </dev/null ||
+            return
+        echo "   $((SECONDS - begun)) s"
     done
 }
 
-# in_lane NUMBER KIND: runs the scripts of this kind that no other lane has begun, with ports of its own.
+# in_lane NUMBER BUILD SCRIPT…: runs those that no other lane has begun, with ports of its own.
 in_lane() {
-    lane=$1 FIRST_PORT=$((6000 + 4000 * $1)) blackbox "$2"
+    lane=$1 FIRST_PORT=$((6000 + 4000 * $1)) run_scripts "${@:2}"
 }
 
-# in_lanes KIND…: runs a lane for each argument, all at the same time.
+# in_lanes COUNT BUILD KIND: runs the scripts of a kind, so many at a time.
 in_lanes() {
-    local number
-    for ((number = 2; number <= $#; number++)); do begin "lane$number" in_lane "$number" "${!number}"; done
-    in_lane 1 "$1" || return
-    for ((number = 2; number <= $#; number++)); do finish "lane$number" || return; done
+    local number all
+    mapfile -t all < <(scripts "$3")
+    for ((number = 2; number <= $1; number++)); do begin "lane$number" in_lane "$number" "$2" "${all[@]}"; done
+    in_lane 1 "$2" "${all[@]}" || return
+    for ((number = 2; number <= $1; number++)); do finish "lane$number" || return; done
 }
 
-# soak OPTION…: runs the same seeds every time; use `toystore-sim soak` to try fresh ones.
+# soak PROGRAM OPTION…: runs the same seeds every time; use `toystore-sim soak` to try fresh ones.
 soak() {
-    attempt "toystore-sim soak --first-seed 1 $*" \
-        "$simulator" soak --first-seed 1 "$@" --jobs "$(nproc)" --failures "$logs/seeds"
+    once "$1 soak --first-seed 1 ${*:2}" "$1" soak --first-seed 1 "${@:2}" --jobs "$(nproc)" --failures "$logs/seeds"
 }
 
 # Whole clusters in simulated time. A debug build would take about twenty times as long.
 simulation() {
-    build_simulator || return
-    soak --runs 75 || return
-    soak --runs 10 --listing true || return
-    soak --runs 10 --feeds true || return
-    soak --runs 10 --atomic true || return
-    soak --runs 10 --groups true || return
-    soak --runs 10 --tables true || return
-    soak --runs 4 --archive true --seconds 30 || return
-    soak --runs 10 --cache true --seconds 5 || return
-    blackbox simulation
+    soak "$simulator" --runs 75 || return
+    soak "$simulator" --runs 10 --listing true || return
+    soak "$simulator" --runs 10 --feeds true || return
+    soak "$simulator" --runs 10 --atomic true || return
+    soak "$simulator" --runs 10 --groups true || return
+    soak "$simulator" --runs 10 --tables true || return
+    soak "$simulator" --runs 4 --archive true --seconds 30 || return
+    soak "$simulator" --runs 10 --cache true --seconds 5 || return
+    once "$simulator scripts" "$simulator" scripts --jobs "$(nproc)"
 }
 
 some_planted_bugs() {
     local bugs
-    bash Tests/BlackBox/planted-bugs.sh --sample "$(git rev-parse HEAD)" || return
+    tools/planted-bugs --sample "$(git rev-parse HEAD)" || return
     # A change can hide a bug that is planted beside it.
     mapfile -t bugs < <(changed_files | grep '^Modules/.*\.swift$' |
         xargs -r grep -sohP 'PlantedBug\.\K\w+(?=\.isPlanted)' | sort -u)
-    ((${#bugs[@]} == 0)) || bash Tests/BlackBox/planted-bugs.sh "${bugs[@]}"
+    ((${#bugs[@]} == 0)) || tools/planted-bugs "${bugs[@]}"
+}
+
+build_with_tls() {
+    TEST_TARGETS=$({ tls_targets && verification_targets; } | xargs) \
+        build tls --build-tests --explicit-target-dependency-import-check error
+}
+
+# Builds the optimized simulator with the time that other stages leave.
+begin_simulator() { begin simulator when_idle build_programs planted toystore-sim; }
+
+# What .ci/run adds to tools/test, apart from the planted bugs. It follows `begin_simulator`.
+ci_stages() {
+    essential_stage "build with TLS" "$build_advice" build_with_tls
+    unit_stages tls
+    essential_stage "build of the simulator" "$build_advice" finish simulator
+    begin simulation when_idle simulation
+    stage "promises" "$script_advice" in_lanes 2 tls ci
+    stage "simulation" "$seed_advice" finish simulation
 }

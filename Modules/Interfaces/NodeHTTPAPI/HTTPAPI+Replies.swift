@@ -1,3 +1,4 @@
+import CEmbeddedFiles
 import Causality
 import ConnectionAdmission
 import Coordinator
@@ -56,7 +57,7 @@ extension HTTPAPI {
     }
 
     /// Created once, and shared by all responses.
-    private static let openAPIDocument = ByteBuffer(bytes: PackageResources.openapi_json)
+    private static let openAPIDocument = ByteBuffer(string: String(cString: toystore_openapi_text))
 
     /// Returns a document about the cluster or this API. These requests are rare, and the documents may be long.
     func document(_ route: Route, in client: RequestContext) async throws -> Reply {

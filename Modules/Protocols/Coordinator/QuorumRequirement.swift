@@ -1,4 +1,5 @@
 import PlantedBugs
+import Ring
 
 /// The numbers of answers or acknowledgements that a request needs.
 ///

@@ -59,8 +59,8 @@ class Workstation(Machine):
 
     def __init__(self, folder, programs, is_installed):
         home = folder / "clone"
-        (home / ".build/quick").mkdir(parents=True)
-        for build in ("debug", "release", "quick/debug"):
+        (home / ".build").mkdir(parents=True)
+        for build in ("debug", "release"):
             (home / ".build" / build).symlink_to(programs)
         (home / "tools").symlink_to(ROOT / "tools")
         super().__init__(home, f"{HERE / 'bin'}:{programs}" if is_installed else HERE / "bin")

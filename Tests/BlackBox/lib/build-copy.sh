@@ -6,16 +6,15 @@ root=$PWD
 source tools/lib/builds.sh
 
 if [[ ! -d .build/repositories || ! -d .build/debug ]]; then
-    echo "there is no debug build: make it first (swift build --build-tests)" >&2
+    echo "there is no debug build: make it first (swift build)" >&2
     exit 1
 fi
 folder=$(mktemp -d) || exit 1
 trap 'rm -rf "$folder"' EXIT
 trap 'exit 130' INT TERM
 mkdir "$folder/build"
-for part in .build/*; do
-    # Nested build folders, those of release builds, are left out. tools/test may just be creating them.
-    [[ -e $part/build.db || $part == .build/release-* ]] || cp -a "$part" "$folder/build" || exit 1
+for part in .build/{checkouts,repositories,workspace-state.json,build.db,debug,debug.yaml,*-linux-*}; do
+    cp -a "$part" "$folder/build" || exit 1
 done
 
 # with_copy COMMAND…: runs a command with the copy mounted as the build folder.
@@ -24,7 +23,7 @@ with_copy() {
     local unshare=(unshare --mount)
     ((EUID == 0)) || unshare+=(--map-root-user)
     # SwiftPM has its locks in TMPDIR. Other scripts must not wait for the one of this copy.
-    TMPDIR=$folder "${unshare[@]}" bash -c '
+    TMPDIR=$folder with_flags debug "${unshare[@]}" bash -c '
         mount --make-rprivate / && mount --bind "$0" "$1" && cd "$2" && exec "${@:3}"' \
         "$folder/build" "$root/.build" "$folder" "$@"
 }

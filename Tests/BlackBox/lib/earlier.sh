@@ -1,9 +1,9 @@
 # Builds the release `$version` from the history of the repository, unless OLD_PROGRAMS names a folder with its
 # toystore-node and toystore. Those are then in `$old`, and the current programs in `$new`. Sourced after nodes.sh.
 # shellcheck disable=SC2154
-release=$(commit_of_release "$version")
+release=${earlier_commits[$version]}
 new=$(dirname "$node_program")
-old=${OLD_PROGRAMS:-$root/.build/release-$version/.build/debug}
+old=${OLD_PROGRAMS:-$root/.build/earlier/$version}
 
 if [[ -z ${OLD_PROGRAMS-} ]]; then
     git -C "$root" cat-file -e "$release" ||

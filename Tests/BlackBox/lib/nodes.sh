@@ -1,13 +1,14 @@
 # Functions for the black-box scripts. Sourced, not run.
 #
 # A script starts nodes in a temporary folder, on free ports. However the script ends, every process that it has started
-# is killed, and the folder is removed. PROGRAMS can name a folder with other programs than the debug build.
+# is killed, and the folder is removed. PROGRAMS can name a folder with other programs than the debug build, which
+# lacks TLS.
 set -uo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd) || exit 1
 source "$root/tools/lib/cluster.sh"
 source "$root/tools/lib/install.sh"
 
-node_program=${PROGRAMS:-$(cd "$root" && swift build --show-bin-path)}/toystore-node
+node_program=${PROGRAMS:-$root/${built[debug]}}/toystore-node
 if [[ ! -x $node_program ]]; then
     echo "there is no $node_program: build it first (swift build --product toystore-node)" >&2
     exit 1

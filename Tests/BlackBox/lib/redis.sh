@@ -6,8 +6,7 @@ venv=$root/.build/venv-redis
 
 # require_libraries: installs Redis, and the Python libraries in the versions of requirements.txt.
 require_libraries() {
-    require_packages redis-tools python3-venv && { [[ -x $venv/bin/pip ]] || /usr/bin/python3 -m venv "$venv"; } &&
-        "$venv/bin/pip" install --quiet --no-compile --no-deps --requirement "$clients/requirements.txt"
+    require_packages redis-tools python3-venv && pip_install "$venv" --no-deps --requirement "$clients/requirements.txt"
 }
 
 # start_redis NAME [OPTION…]: starts Debian's Redis, or the program in `redis_server`; its port is in `port`.

@@ -6,15 +6,9 @@ venv=$root/.build/venv-tables
 # require_aws_clients: installs boto3, the AWS CLI and PynamoDB in `$venv`. They get dummy keys and none of the user's
 # settings. Until use_tables names a node, their endpoint is a free port of this host.
 require_aws_clients() {
-    require_packages python3-venv && mkdir -p "$venv" || exit 1
-    # Another script may be installing too.
-    # shellcheck disable=SC2094
-    (
-        flock 9
-        [[ -f $venv/complete ]] && exit
-        /usr/bin/python3 -m venv "$venv" && "$venv/bin/pip" install --quiet --no-compile boto3 awscli pynamodb &&
-            touch "$venv/complete"
-    ) 9<"$venv" || fail "AWS's clients could not be installed in $venv"
+    require_packages python3-venv || exit 1
+    [[ -f $venv/complete ]] || { pip_install "$venv" boto3 awscli pynamodb && touch "$venv/complete"; } ||
+        fail "AWS's clients could not be installed in $venv"
     unset "${!AWS_@}"
     new_port
     export AWS_ENDPOINT_URL=http://127.0.0.1:$port AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=us-east-1

@@ -1,4 +1,5 @@
 import GroupSnapshots
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

@@ -1,5 +1,6 @@
 import Causality
 import GroupSnapshots
+import IdealComponents
 import KeyQueries
 import RowGroups
 import StateMachines

@@ -1,5 +1,6 @@
 import Causality
 import GroupSnapshots
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

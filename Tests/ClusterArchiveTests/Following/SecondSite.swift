@@ -1,6 +1,7 @@
 import Backup
 import Causality
 import GroupSnapshots
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableItems

@@ -3,6 +3,7 @@ import Causality
 import ClusterArchive
 import Coordinator
 import GroupSnapshots
+import IdealComponents
 import KeyQueries
 import RedisCommands
 import ReplicaHandoff

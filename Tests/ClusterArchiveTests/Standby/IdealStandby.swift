@@ -4,6 +4,7 @@ import ClusterArchive
 import Coordinator
 import GroupKinds
 import GroupSnapshots
+import IdealComponents
 import KeyQueries
 import RedisCommands
 import ReplicaHandoff

@@ -2,6 +2,7 @@ import Causality
 import DynamoProtocol
 import Foundation
 import GroupSnapshots
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

@@ -1,6 +1,7 @@
 import DynamoProtocol
 import Foundation
 import GroupSnapshots
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

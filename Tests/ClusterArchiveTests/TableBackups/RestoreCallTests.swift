@@ -2,6 +2,7 @@ import Causality
 import DynamoProtocol
 import Foundation
 import GroupSnapshots
+import IdealComponents
 import Ring
 import RowGroups
 import StateMachines

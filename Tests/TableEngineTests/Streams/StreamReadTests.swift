@@ -1,4 +1,5 @@
 import Causality
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableItems

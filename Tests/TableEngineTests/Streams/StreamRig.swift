@@ -1,4 +1,5 @@
 import Causality
+import IdealComponents
 import StateMachines
 import TableItems
 import Testing

@@ -4,8 +4,8 @@ import TableItems
 
 /// The keys of a shard's rows, whose layout is on the module's page. A *space* is the ID of a table, of an index, or of
 /// a time to live.
-enum RowKeys {
-    enum Tag: UInt8 {
+package enum RowKeys {
+    package enum Tag: UInt8 {
         case state = 0
         case intent = 1
         case record = 2
@@ -56,7 +56,7 @@ enum RowKeys {
         return rest
     }
 
-    static func all(_ tag: Tag) -> KeyRange { KeyRange(prefix: key(tag)) }
+    package static func all(_ tag: Tag) -> KeyRange { KeyRange(prefix: key(tag)) }
     static func all(_ tag: Tag, in space: UInt64) -> KeyRange { KeyRange(prefix: key(tag, space)) }
 
     /// Returns the key of an item, or with that of its item, of an entry.

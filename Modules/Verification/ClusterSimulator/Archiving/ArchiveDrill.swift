@@ -1,6 +1,7 @@
 import ClusterArchive
 import GroupSnapshots
 import Histories
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

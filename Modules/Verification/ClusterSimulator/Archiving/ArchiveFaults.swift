@@ -1,4 +1,5 @@
 import ClusterArchive
+import IdealComponents
 import StateMachines
 
 /// The random faults of an archive: a second active archiver, and a bucket that fails, stalls, loses replies, and

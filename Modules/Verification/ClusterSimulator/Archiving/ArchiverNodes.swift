@@ -1,5 +1,6 @@
 import ClusterArchive
 import GroupSnapshots
+import IdealComponents
 import NodeCore
 import RedisCommands
 import Ring

@@ -2,6 +2,7 @@ import Causality
 import ClusterArchive
 import GroupSnapshots
 import Histories
+import IdealComponents
 import KeyQueries
 import NodeCore
 import RowGroups

@@ -1,4 +1,5 @@
 import Histories
+import IdealComponents
 import NodeCore
 import RedisCommands
 import ReplicaHandoff

@@ -22,11 +22,11 @@ package struct PlantedCheck {
         /// The result as a sentence.
         package var description: String {
             switch self {
-            case .found(let bug, let invariant): "\(bug) is found by \(invariant)"
-            case .noSeed(let bug): "\(bug) SURVIVES: the file has no seed for it"
+            case .found(let bug, let invariant): "\(bug.name) is found by \(invariant)"
+            case .noSeed(let bug): "\(bug.name) SURVIVES: the file has no seed for it"
             case .notFound(let bug, let invariant, let other):
-                "\(bug) SURVIVES: its seed does not break \(invariant), but \(other.map { "\($0)" } ?? "nothing")"
-            case .failsWithout(let bug, let invariant): "\(bug): its seed breaks \(invariant) even WITHOUT the bug"
+                "\(bug.name) SURVIVES: its seed does not break \(invariant), but \(other.map { "\($0)" } ?? "nothing")"
+            case .failsWithout(let bug, let invariant): "\(bug.name): its seed breaks \(invariant) even WITHOUT the bug"
             }
         }
     }

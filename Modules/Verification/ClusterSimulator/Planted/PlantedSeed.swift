@@ -21,7 +21,7 @@ package struct PlantedSeed: Sendable {
         # Each line has a planted bug, the rule that a run breaks because of it, and the options of that run, separated
         # by tabs. Without the bug, the run passes. Written by `toystore-sim planted --record` and checked by `--check`,
         # which need a build with the trait:
-        # swift build -c release --traits PlantedBugs --scratch-path .build/planted --product toystore-sim
+        # swift build -c release --traits TLS,PlantedBugs --scratch-path .build/planted --product toystore-sim
         """
 
     /// Returns the seeds in a file, without its comments and empty lines. Throws the first line that is malformed.
@@ -36,7 +36,7 @@ package struct PlantedSeed: Sendable {
 
     /// Returns the text of the file, in the order of the bugs.
     package static func text(of seeds: [PlantedSeed]) -> String {
-        let lines = PlantedBug.allCases.flatMap { bug in seeds.filter { $0.bug == bug } }.map(\.description)
+        let lines = PlantedBug.all.flatMap { bug in seeds.filter { $0.bug == bug } }.map(\.description)
         return ([head] + lines).joined(separator: "\n") + "\n"
     }
 
@@ -49,13 +49,13 @@ package struct PlantedSeed: Sendable {
 extension PlantedSeed: LosslessStringConvertible {
     /// The line of the file.
     package var description: String {
-        "\(bug.rawValue)\t\(invariant.name)\t\(options.arguments)"
+        "\(bug.name)\t\(invariant.name)\t\(options.arguments)"
     }
 
     /// Parses a line of the file. Returns `nil` if the bug, the rule or the options are unknown.
     package init?(_ description: String) {
         let fields = description.split(separator: "\t")
-        guard fields.count == 3, let bug = PlantedBug(rawValue: String(fields[0])),
+        guard fields.count == 3, let bug = PlantedBug.named(String(fields[0])),
             let invariant = Invariant.all.first(where: { $0.name == fields[1] }),
             let options = RunOptions(arguments: fields[2])
         else { return nil }

@@ -90,7 +90,7 @@ package struct PlantedResult: Sendable {
         let rules = invariants.map { "\($0.invariant) \($0.count)" }.joined(separator: ", ")
         let mean = seedsEach.map { "\(Double(Int($0 * 10 + 0.5)) / 10)" } ?? "–"
         return
-            "| \(bug.rawValue) | \(hasDrawnFaults ? "drawn" : "its own") | \(rules.isEmpty ? "–" : rules) | "
+            "| \(bug.name) | \(hasDrawnFaults ? "drawn" : "its own") | \(rules.isEmpty ? "–" : rules) | "
             + "\(found.count) of \(runs) | \(mean) |"
     }
 
@@ -117,7 +117,7 @@ extension Script {
         var found: (seed: UInt64, rule: Invariant)?
         for seed in seeds where found == nil { found = run(seed: seed).map { (seed, $0.invariant) } }
         PlantedBug.plant(nil)
-        let start = "| \(bug.rawValue) | the script \(rawValue) | "
+        let start = "| \(bug.name) | the script \(rawValue) | "
         guard let found else { return (start + "– | 0 of \(seeds.count) | – |", false) }
         let runs = found.seed - seeds.lowerBound + 1
         return (start + "\(found.rule) 1 | 1 of \(runs) | \(runs).0 |", run(seed: found.seed) == nil)

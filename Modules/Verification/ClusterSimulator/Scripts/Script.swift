@@ -139,6 +139,17 @@ package enum Script: String, CaseIterable, Sendable {
     /// Copies of a trigger fail and take over from each other (``TriggerScript``).
     case triggers
 
+    /// The seeds with which `toystore-sim scripts` runs the script.
+    package var usualSeeds: [UInt64] {
+        switch self {
+        // The further seeds have a broken link, and a disk that hangs.
+        case .sickMember: [1, 2, 3, 4, 5]
+        // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
+        case .archive: [1, 2, 3, 5, 8, 10, 11]
+        default: [1, 2]
+        }
+    }
+
     /// Returns the first rule that is broken, if any.
     package func run(seed: UInt64) -> Violation? {
         switch self {

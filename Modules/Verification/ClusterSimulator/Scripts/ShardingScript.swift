@@ -1,4 +1,5 @@
 import Histories
+import IdealComponents
 import StateMachines
 import TableEngine
 import TableItems

@@ -1,6 +1,7 @@
 import Causality
 import GroupSnapshots
 import Histories
+import IdealComponents
 import StateMachines
 import TableTriggers
 

@@ -1,5 +1,6 @@
 import ClusterArchive
 import GroupSnapshots
+import IdealComponents
 import StateMachines
 import TableEngine
 import TableItems

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Histories
+import IdealComponents
 import RedisCommands
 import RowGroups
 import StateMachines

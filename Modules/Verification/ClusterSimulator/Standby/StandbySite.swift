@@ -1,5 +1,6 @@
 import ClusterArchive
 import Histories
+import IdealComponents
 import Ring
 import StateMachines
 

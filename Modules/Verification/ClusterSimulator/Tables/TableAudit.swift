@@ -1,4 +1,5 @@
 import Histories
+import IdealComponents
 import RowGroups
 import StateMachines
 import TableEngine

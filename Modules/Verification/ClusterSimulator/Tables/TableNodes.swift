@@ -2,6 +2,7 @@ import Causality
 import Coordinator
 import GroupKinds
 import Histories
+import IdealComponents
 import RedisCommands
 import RowGroups
 import StateMachines

@@ -3,6 +3,7 @@ import ClusterArchive
 import Coordinator
 import GroupSnapshots
 import Histories
+import IdealComponents
 import KeyQueries
 import RedisCommands
 import RowGroups

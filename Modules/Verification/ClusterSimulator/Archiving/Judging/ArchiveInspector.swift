@@ -2,6 +2,7 @@ import Causality
 import ClusterArchive
 import GroupSnapshots
 import Histories
+import IdealComponents
 import StateMachines
 
 /// Watches the bucket: it restores each new point, judges each new note, and verifies the archive whenever a file has

@@ -1,6 +1,7 @@
 import GroupSnapshots
 import StateMachines
 import TableEngine
+import TableTriggers
 
 /// One copy's link to ``IdealStreams``.
 package final class IdealStreamPort: StreamPort {

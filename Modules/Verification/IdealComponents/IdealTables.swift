@@ -1,6 +1,7 @@
 import Causality
 import RowGroups
 import StateMachines
+import TableEngine
 
 /// Tables in one process, on groups that answer at once, for tests.
 package final class IdealTables {
@@ -9,19 +10,19 @@ package final class IdealTables {
     /// Never iterated.
     package var groups: [ByteBuffer: IdealGroup] = [:]
     /// The limits within which new groups store their pages, if they do.
-    var storage: GroupLimits?
+    package var storage: GroupLimits?
     /// Sees each program, and may return an outcome in place of its run.
     package var intercept: (GroupRequest, _ group: ByteBuffer) -> GroupOutcome? = { _, _ in nil }
     /// The table of each collision.
     package private(set) var collisions: [String] = []
     /// The setting of each node that has reported another number of shards.
-    private(set) var overruledSettings: [Int] = []
+    package private(set) var overruledSettings: [Int] = []
     /// The failures of the last round of visits.
-    private(set) var failedVisits: [TableGroup: GroupFailure] = [:]
+    package private(set) var failedVisits: [TableGroup: GroupFailure] = [:]
     private let limits: TableLimits
-    let planes: [TablePlane]
+    package let planes: [TablePlane]
     private var generator: SeededGenerator = SeededGenerator(seed: 1)
-    private(set) var now: Instant = .zero
+    package private(set) var now: Instant = .zero
 
     /// Creates two nodes. Node 1 may have a lower setting for the number of shards.
     package init(limits: TableLimits = TableLimits(), secondShardCount: Int? = nil) {
@@ -72,7 +73,7 @@ package final class IdealTables {
         return reply
     }
 
-    func run(_ request: GroupRequest, on group: ByteBuffer) -> GroupOutcome {
+    package func run(_ request: GroupRequest, on group: ByteBuffer) -> GroupOutcome {
         let time: CommonTime = CommonTime(epoch + UInt64(now.nanoseconds / 1_000_000))
         do {
             let end: ProgramEnd = try groups[group, default: IdealGroup(storingWithin: storage)].run(

@@ -2,6 +2,7 @@ import GroupSnapshots
 import StateMachines
 import TableEngine
 import TableItems
+import TableTriggers
 
 /// A table with a stream and one checkpoint, on ideal groups, for tests.
 package final class IdealStreams {

@@ -1,4 +1,5 @@
 import Causality
+import ClusterArchive
 import Coordinator
 import KeyQueries
 import StateMachines

@@ -1,3 +1,4 @@
+import GroupSnapshots
 import RowGroups
 import StateMachines
 import TableEngine

@@ -1,4 +1,5 @@
 import Causality
+import GroupSnapshots
 import StateMachines
 import VirtualTime
 

@@ -1,5 +1,6 @@
 import RowGroups
 import StateMachines
+import TableEngine
 
 /// What a shard has, for checks.
 package struct ShardCensus: Equatable {

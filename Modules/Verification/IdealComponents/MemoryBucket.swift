@@ -1,3 +1,4 @@
+import ClusterArchive
 import GroupSnapshots
 import StateMachines
 

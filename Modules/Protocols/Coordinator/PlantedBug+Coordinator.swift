@@ -1,0 +1,22 @@
+import PlantedBugs
+
+extension PlantedBug {
+    /// A write is acknowledged after W−1 replicas.
+    package static var writeIsAnsweredTooEarly: PlantedBug { PlantedBug() }
+    /// A "not found" from a fallback counts towards R, although a fallback normally has no copy.
+    package static var fallbackSaysAbsent: PlantedBug { PlantedBug() }
+    /// Read repair repairs only one of the stale replicas.
+    package static var readRepairMendsOne: PlantedBug { PlantedBug() }
+    /// Read repair repairs only the coordinator (this project's predecessor in Go).
+    package static var readRepairMendsItsCoordinatorOnly: PlantedBug { PlantedBug() }
+    /// A strict read returns before the version that it saw has been written back, so that the next read may see an
+    /// older one (Attiya, Bar-Noy and Dolev 1995; Cassandra with `read_repair = NONE`).
+    package static var strictReadAnswersBeforeItsRepair: PlantedBug { PlantedBug() }
+    /// No hint is stored for an owner that has missed a write (dynomite#649, #190).
+    package static var missedWriteLeavesNoHint: PlantedBug { PlantedBug() }
+    /// While a partition has more holders than owners, reads and writes use the quorum sizes for the owners alone
+    /// (riak_kv#1754).
+    package static var formerHoldersAreNotCounted: PlantedBug { PlantedBug() }
+    /// A change of the expiry that has fallen back to a plain write repeats the old value over a later write.
+    package static var expiryUndoesLaterWrite: PlantedBug { PlantedBug() }
+}

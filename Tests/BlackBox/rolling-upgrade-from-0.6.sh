@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# runs: release
+# Three nodes of release 0.6 are upgraded one after another, under the loads of rolling-upgrade-from-0.5.sh. Meanwhile
+# they archive, and a standby, a follower and a trigger of 0.6 go on. Then the standby is upgraded, and promoted.
+version=0.6
+# shellcheck source=Tests/BlackBox/lib/upgrade.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/upgrade.sh"
+streams=("$venv/bin/python" "$root/Tests/BlackBox/tables/triggers.py")
+cluster_options+=(--archive "${place[@]}" --archive-every 2s)
+start_earlier_cluster
+succeeds "${streams[@]}" create $((ports[1] + 1)) source
+background trigger "$old/toystore" trigger copy --table source -- tee -a events
+eventually holds '.triggers[0].holder' "$old/toystore" trigger --table source --list
+begin_loads
+await_point
+node_program=$old/toystore-node serve 4
+at 4 background follower "$old/toystore" restore "${place[@]}" --follow
+follower=$pid
+says follower '^following' 120
+
+# is_followed INDEX: puts an item at this node, and waits until the trigger and the standby have it.
+is_followed() {
+    succeeds "${streams[@]}" put $((ports[$1] + 1)) source "item-$1"
+    eventually grep -q "item-$1" events
+    await_point
+    eventually holds ".standby.point >= $point" at 4 "$new/toystore" status --check
+}
+
+for index in 1 2 3; do
+    upgrade "$index"
+    is_followed "$index"
+done
+end_loads
+prints '^item-1 item-2 item-3$' jq -rs '[.[].Records[].dynamodb.Keys.id.S] | unique | join(" ")' events
+
+kill_now "$follower"
+stop_node 4
+serve 4
+await_point
+for programs in "$old" "$new"; do succeeds "$programs/toystore" archive "${place[@]}" --verify; done
+parts=(--table={orders,accounts,source})
+contents "${parts[@]}" >original
+kill_now "${pids[@]:1:3}"
+toystore=$new/toystore TOYSTORE_NODE=127.0.0.1:${ports[4]}
+succeeds holds ".point >= $point" "$toystore" promote --archive "${place[@]}"
+has original "${parts[@]}"
+echo "a rolling upgrade from $release, with an archive, a standby and a trigger: $(tail -n 1 queues.log)"

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# runs: ci
+# tools/run shows one line in place of the compiler's output, unless the build fails. Its nodes end with it, also if
+# nobody reads its output any more. A script stands in for the toolchain.
+# shellcheck source=Tests/BlackBox/lib/namespace.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
+# shellcheck source=Tests/BlackBox/lib/secure.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
+mkdir -p .build/quick/debug bin
+ln -s "$root/tools" tools
+ln -s "$(dirname "$node_program")" .build/debug
+cat >bin/swift <<'END'
+#!/usr/bin/env bash
+[[ $1 == build ]] || exec echo "Swift version 6.2"
+printf '%s\n' 'Building for debugging...' '[1/2] Compiling Ring Ring.swift' 'remark: nothing' ${ERROR:+"$ERROR"}
+[[ -z ${ERROR-} ]]
+END
+chmod +x bin/swift
+PATH=$folder/bin:$PATH
+
+ERROR='Ring.swift:1:1: error: wrong' refused 1 'Ring.swift:1:1: error: wrong' tools/run --quick
+grep -E 'Compiling|remark' out && fail "the error is among the rest of the compiler's output" out
+grep -q Compiling .build/debug.log || fail "the log lacks the compiler's output"
+
+# One of four object files exists.
+printf '  "/b/toystore.product/Objects.LinkFileList":\n    tool: write-auxiliary-file\n    inputs: [%s]\n' \
+    "\"$folder/a.o\",\"/b/b.o\",\"/b/c.o\",\"/b/d.o\"" >.build/debug.yaml
+touch a.o
+
+for signal in INT HUP; do
+    rm -f pipe && mkfifo pipe
+    tee run.log <pipe >/dev/null &
+    reader=$!
+    env --default-signal=INT tools/run --quick --nodes 2 >pipe 2>&1 &
+    script=$!
+    started+=("$reader" "$script")
+    says run 'Ctrl-C stops the nodes' 120
+    mapfile -t nodes < <(cat toystore-data/*.pid)
+    started+=("${nodes[@]}")
+    kill_now "$reader"
+    kill "-$signal" "$script"
+    ends "$script" 60
+    for node in "${nodes[@]}"; do [[ ! -e /proc/$node ]] || fail "a node outlives tools/run after SIG$signal"; done
+done
+prints '^1$' grep -c 'building toystore-node and toystore: compiling, 25 % of the files' run.log
+prints '^1$' grep -c 'not optimized' run.log
+grep -E 'Compiling|remark' run.log && fail "the compiler's output is shown" run.log
+[[ -x .build/quick/debug/toystore ]] || fail "the folder of earlier guides lacks the programs"
+echo "tools/run shows its progress, and stops its nodes"

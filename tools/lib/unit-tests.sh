@@ -1,0 +1,43 @@
+# shellcheck shell=bash disable=SC2154
+# Builds and runs the unit tests. Sourced in the root after builds.sh and stages.sh, not run.
+
+test_advice="A random test prints the seed that failed; run one alone with: tools/test --filter NAME"
+
+# These print names of test targets, one in each line.
+all_targets() { find Tests -maxdepth 1 -name '*Tests' -printf '%f\n' | sort; }
+# The tests of what only verifies the product. .ci/run has them.
+verification_targets() { printf '%sTests\n' ClusterSimulator Histories ModelChecker Teardown{,Examples} toystore-teardown; }
+product_targets() { all_targets | grep -vxF -f <(verification_targets); }
+# The tests that differ with the trait TLS.
+tls_targets() { grep -rlE '#if !?TLS' Tests/*Tests | cut -d / -f 2 | sort -u; }
+
+# build_tests BUILD: compiles the test targets that the standard input names, and links only these.
+build_tests() {
+    # Without the check, a target that imports a module without declaring it may still build by chance.
+    TEST_TARGETS=$(xargs) build "$1" --product toystorePackageTests --explicit-target-dependency-import-check error
+}
+
+# unit_tests BUILD OPTION…: runs the tests without `swift test`, which would lock the build folder against all else.
+# If `may_be_none` is set, it is not an error that the options select none.
+unit_tests() {
+    local status=0 none_matches=69
+    "$PWD/${built[$1]}/toystorePackageTests.xctest" --testing-library swift-testing "${@:2}" || status=$?
+    [[ $status == "$none_matches" && -n ${may_be_none-} ]] || return "$status"
+}
+
+# Tests with sockets, processes and real deadlines. They run one after another, and only beside work that gives way to
+# them, because they would miss their deadlines. Those of Teardown whose names begin with Run only simulate processes.
+outside='^((RPCTests|ClusterClientTests|NodeHTTPAPITests|NodeRuntimeTests|ClusterLoadGeneratorTests|ToystoreTests'
+outside+='|HTTPServingTests|NodeDaemonTests|ExamplesTests|toystore[A-Za-z_]*Tests)\.|TeardownTests\.(?!Run))'
+# The pure layers and the simulators have no real deadlines, so their tests can wait for a processor for any time.
+pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')ClusterSimulator|ModelChecker)Tests\."
+
+# unit_stages BUILD: runs all tests that were linked. Those of the pure modules use the time in which the others wait.
+unit_stages() {
+    local name="$1 tests"
+    begin pure when_idle once "$name of pure modules" unit_tests "$1" --parallel --filter "$pure"
+    stage "$name without sockets" "$test_advice" \
+        once "$name without sockets" unit_tests "$1" --parallel --skip "$pure|$outside"
+    stage "$name with sockets" "$test_advice" once "$name with sockets" unit_tests "$1" --no-parallel --filter "$outside"
+    stage "$name of pure modules" "$test_advice" finish pure
+}
