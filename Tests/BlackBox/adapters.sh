@@ -8,9 +8,9 @@ source Tests/BlackBox/lib/build-copy.sh
 # SwiftPM names a package at a path after its folder.
 package=${root##*/}
 
-[[ -e .build/checkouts/hummingbird ]] && fail "a build without the trait has fetched Hummingbird"
+[[ -e $scratch/checkouts/hummingbird ]] && fail "a build without the trait has fetched Hummingbird"
 
-options=(--scratch-path "$root/.build")
+options=(--scratch-path "$scratch")
 with_copy swift build "${options[@]}" --package-path "$root/Modules/Adapters" --build-tests >"$folder/log" 2>&1 ||
     fail "the adapters do not build" "$folder/log"
 with_copy swift test "${options[@]}" --package-path "$root/Modules/Adapters" --skip-build --no-parallel \
@@ -66,7 +66,7 @@ program byURL "$url, traits: [\"Hummingbird\"])" toystore toystore
 runs byURL
 
 program withoutTrait "$url)" toystore toystore
-with_copy swift package --scratch-path "$root/.build" --package-path withoutTrait resolve >"$folder/log" 2>&1 ||
+with_copy swift package --scratch-path "$scratch" --package-path withoutTrait resolve >"$folder/log" 2>&1 ||
     fail "a package without the trait does not resolve" "$folder/log"
 [[ $(grep -l hummingbird "$folder"/{byURL,withoutTrait}/Package.resolved) == "$folder/byURL/Package.resolved" ]] ||
     fail "the trait does not decide whether Hummingbird is fetched" "$folder/withoutTrait/Package.resolved"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: alone
 # A put and a get at the Redis port stay within their budgets of allocations, and of calls that read or write. Requests
 # for a table and a push at the atomic port also have budgets of rounds, which read or write a head or a page, and of
 # the bytes that all nodes log.

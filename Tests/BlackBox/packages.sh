@@ -12,11 +12,12 @@ package=${root##*/}
 # -- The README's replicated map --
 
 cp -r Tests/BlackBox/replicated-map "$folder/map" || exit 1
-sed -i "s#\"../toystore\"#\"$root\"#; s#package: \"toystore\"#package: \"$package\"#" \
+# With the trait of that build, so that our modules are not compiled again.
+sed -i "s#\"../toystore\"#\"$root\", traits: [\"TLS\"]#; s#package: \"toystore\"#package: \"$package\"#" \
     "$folder/map/Package.swift"
-with_copy swift build --package-path map --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
+with_copy swift build --package-path map --scratch-path "$scratch" >"$folder/log" 2>&1 ||
     fail "the README's replicated map does not build" "$folder/log"
-PROGRAMS=$root/.build/debug bash Tests/BlackBox/lib/replicated-map.sh "$folder/build/debug/map" || exit 1
+PROGRAMS=$scratch/debug bash Tests/BlackBox/lib/replicated-map.sh "$folder/build/debug/map" || exit 1
 
 # -- Conflicting names, and the trait ConfigReader --
 
@@ -94,12 +95,12 @@ import ToystoreRing
     }
 }
 SWIFT
-with_copy swift build --package-path shop --scratch-path "$root/.build" >"$folder/log" 2>&1 ||
+with_copy swift build --package-path shop --scratch-path "$scratch" >"$folder/log" 2>&1 ||
     fail "a package with targets named ${own[*]} does not build" "$folder/log"
-said=$(with_copy "$root/.build/debug/shop" 2>"$folder/log") ||
+said=$(with_copy "$scratch/debug/shop" 2>"$folder/log") ||
     fail "the program against Toystore has failed" "$folder/log"
 [[ $said == '9 ["milk"]' ]] || fail "the program against Toystore says '$said'" "$folder/log"
-said=$(with_copy "$root/.build/debug/placement" 2>"$folder/log")
+said=$(with_copy "$scratch/debug/placement" 2>"$folder/log")
 [[ $said == 'Ring() 1024' ]] || fail "the program against the module Ring says '$said'" "$folder/log"
 
 # -- Versions --
@@ -118,9 +119,9 @@ while read -r repository; do
     git clone -q --bare --shared "$repository" "$folder/github/$path.git" || fail "$repository cannot be cloned"
     major=$(awk -v path="$path" '$1 == path { print $2 }' <<<"$requirements")
     [[ -z $major ]] && continue
-    built=$(git -C ".build/checkouts/${path#*/}" rev-parse HEAD) &&
+    built=$(git -C "$scratch/checkouts/${path#*/}" rev-parse HEAD) &&
         git -C "$folder/github/$path.git" tag "$major.999.0" "$built" || fail "$path cannot be given a version"
-done < <(find "$root/.build/repositories" -mindepth 1 -maxdepth 1 -type d)
+done < <(find "$scratch/repositories" -mindepth 1 -maxdepth 1 -type d)
 
 # Git reads GitHub from there, in this script only. The addresses include the owner, because the host may have a mirror
 # of its own for all of GitHub, and the longest address wins.
@@ -147,7 +148,7 @@ $(sed -n 's#^\( *\.package(url: "[^"]*", \)[a-zA-Z]*: "\([0-9]*\)\.[0-9.]*"\(.*\
     targets: [.target(name: "Newer", dependencies: [.product(name: "Toystore", package: "$package")])])
 SWIFT
 # The caches that know of versions that do not exist stay in the temporary folder.
-with_copy swift package --package-path newer --scratch-path "$root/.build" --disable-dependency-cache \
+with_copy swift package --package-path newer --scratch-path "$scratch" --disable-dependency-cache \
     --cache-path "$folder/cache" --security-path "$folder/security" resolve >"$folder/log" 2>&1 ||
     fail "a package that asks for newer versions of our dependencies does not resolve" "$folder/log"
 resolved=$(grep -c '"version" : "[0-9]*\.999\.0"' "$folder/newer/Package.resolved")

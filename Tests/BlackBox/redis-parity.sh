@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # runs: release
-# PHP's sessions, the cache of Rails, Rack::Attack and Prometheus' exporter work with three nodes. Redis passes the same
-# checks, and those of Python's libraries. 100,000 random commands get the replies of Redis; SEED and COUNT draw others.
+# The sessions, caches, locks and rate limits of Python, PHP and Ruby, and Prometheus' exporter, work with three nodes.
+# django-redis loses no increment when one is killed. Redis passes the same checks. 100,000 random commands get the
+# replies of Redis; SEED and COUNT draw others.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 source Tests/BlackBox/lib/optimized.sh
 # shellcheck source=Tests/BlackBox/lib/redis.sh
@@ -39,4 +40,11 @@ passes "$venv/bin/python" "$clients/django_increments.py" "$redis_port"
 start_flushable_cluster
 other_libraries_work "${redis_ports[0]}"
 replies_equal "${SEED:-2}" "${COUNT:-100000}" "$redis_port"
-echo "the libraries of PHP and Ruby work with the nodes, and all libraries with Redis"
+python_libraries_work "${redis_ports[0]}" "${redis_ports[@]}"
+passes redis-cli -e -p "${redis_ports[1]}" hset user name Ada >/dev/null
+[[ $(curl -s "$(url 1 /v1/kv/user)") == '{"name":"Ada"}' && $("$toystore" get user) == '{"name":"Ada"}' ]] ||
+    fail "HTTP and the command line do not read a hash as JSON"
+# The shell would report its death.
+disown "${pids[3]}"
+passes "$venv/bin/python" "$clients/django_increments.py" --kill "${pids[3]}" "${redis_ports[@]::2}"
+echo "the libraries of Python, PHP and Ruby work with the nodes, and with Redis"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: release
-# The release runs without Swift, with only the libraries that its README names. The debug build of this source tree
-# opens a data directory that the released node has written, and the other way round.
+# A tarball of the optimized programs runs without Swift, with only the libraries that its README names. The debug build
+# of this source tree opens a data directory that its node has written, and the other way round.
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 source Tests/BlackBox/lib/optimized.sh
 source Tests/BlackBox/lib/nodes.sh
@@ -47,6 +47,7 @@ put_and_get() {
     done
 }
 debug_node=$root/${built[tls]}/toystore-node
+[[ -x $debug_node ]] || fail "there is no $debug_node: run tools/test --filter release.sh"
 new_port
 node_program=$folder/released-node start released --data-dir /data --port "$port"
 says released '^ready ' 30

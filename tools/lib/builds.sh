@@ -21,15 +21,34 @@ simulator=${built[planted]}/toystore-sim
 
 # with_flags BUILD COMMAND…: runs SwiftPM so that the dependencies get the flags that Package.swift gives our modules.
 # SwiftPM does not see these variables, so a later `swift run` finds nothing to compile again. It would with -Xswiftc.
-with_flags() {
+with_flags() (
     local flags='-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo'
     [[ ${built[$1]} == */release ]] && flags=-enforce-exclusivity=unchecked
-    if [[ -v DEBUG_INFORMATION ]]; then
-        ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags "${@:2}"
+    # The second variable is for Clang: it appends -g0, and does not say so.
+    export ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags
+    [[ -v DEBUG_INFORMATION ]] || export ADDITIONAL_SWIFT_DRIVER_FLAGS+=' -Xfrontend -gnone' CCC_OVERRIDE_OPTIONS='# +-g0'
+    set -o pipefail
+    if ! has_colours "$1"; then
+        "${@:2}" | cat
+    elif [[ -t 1 ]]; then
+        "${@:2}"
     else
-        # The second is for Clang: it appends -g0, and does not say so.
-        ADDITIONAL_SWIFT_DRIVER_FLAGS="$flags -Xfrontend -gnone" CCC_OVERRIDE_OPTIONS='# +-g0' "${@:2}"
+        in_terminal "${@:2}"
     fi
+)
+
+# SwiftPM asks the compiler for colours if its output is a terminal, and compiles everything again when that changes. So
+# a build stays as it is, and a new one becomes what `swift run` would make of it here.
+if [[ -t 1 ]]; then began_in_terminal=1; else began_in_terminal=0; fi
+has_colours() {
+    if [[ -e ${built[$1]}.yaml ]]; then grep -qF '"-color-diagnostics"' "${built[$1]}.yaml"; else ((began_in_terminal)); fi
+}
+
+# in_terminal COMMAND…: gives a command a terminal, and prints its output as plain lines.
+in_terminal() {
+    # `script` passes an interruption on as SIGTERM, at which SwiftPM would leave its compilers running.
+    SHELL=$BASH script -qec "trap 'kill -INT \$!; wait' TERM; env --default-signal=INT ${*@Q} & wait \$!" /dev/null </dev/null |
+        stdbuf -o0 tr '\r' '\n' | sed -uE 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$/d'
 }
 
 # build BUILD ARGUMENT…: runs `swift build`.
@@ -61,6 +80,8 @@ build_earlier() (
     [[ -d .build/earlier/$1 ]] && exit
     rm -rf .build/earlier/source/{Modules,Executables,Tests,Benchmarks}
     git archive "${earlier_commits[$1]}" | tar -xm -C .build/earlier/source && cd .build/earlier || exit
-    for product in toystore-node toystore; do build debug --package-path source --product "$product" || exit; done
+    for product in toystore-node toystore; do
+        build debug --no-color-diagnostics --package-path source --product "$product" || exit
+    done
     mkdir -p new && cp source/.build/debug/toystore{-node,} new && mv new "$1"
 )

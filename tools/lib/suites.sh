@@ -40,7 +40,8 @@ in_lane() {
 # in_lanes COUNT BUILD KIND: runs the scripts of a kind, so many at a time.
 in_lanes() {
     local number all
-    mapfile -t all < <(scripts "$3")
+    # A fixed order that separates similar scripts, whose loads would add up.
+    mapfile -t all < <(scripts "$3" | sort -R --random-source <(yes))
     for ((number = 2; number <= $1; number++)); do begin "lane$number" in_lane "$number" "$2" "${all[@]}"; done
     in_lane 1 "$2" "${all[@]}" || return
     for ((number = 2; number <= $1; number++)); do finish "lane$number" || return; done

@@ -4,7 +4,7 @@
 test_advice="A random test prints the seed that failed; run one alone with: tools/test --filter NAME"
 
 # These print names of test targets, one in each line.
-all_targets() { find Tests -maxdepth 1 -name '*Tests' -printf '%f\n' | sort; }
+all_targets() { find Tests -maxdepth 1 -name '?*Tests' -printf '%f\n' | sort; }
 # The tests of what only verifies the product. .ci/run has them.
 verification_targets() { printf '%sTests\n' ClusterSimulator Histories ModelChecker Teardown{,Examples} toystore-teardown; }
 product_targets() { all_targets | grep -vxF -f <(verification_targets); }
