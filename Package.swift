@@ -482,7 +482,10 @@ let package = Package(
             ]),
         tests(
             "ClusterSimulator",
-            ["PlantedBugs", "StateMachines", "VirtualTime", "Causality", "Coordinator", "Gossip", "Histories"]),
+            [
+                "PlantedBugs", "StateMachines", "VirtualTime", "Causality", "Coordinator", "Gossip", "Histories",
+                "Storage",
+            ]),
         module(
             "ModelChecker", in: "Verification",
             [

@@ -1,7 +1,9 @@
+import Causality
 import ClusterSimulator
 import Foundation
 import Histories
 import PlantedBugs
+import Storage
 import Testing
 
 /// A search for planted bugs reports what it does not find.

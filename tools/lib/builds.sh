@@ -19,10 +19,11 @@ declare -A built=(
 )
 simulator=${built[planted]}/toystore-sim
 
-# with_flags BUILD COMMAND…: runs SwiftPM so that the dependencies get the flags that Package.swift gives our modules.
+# with_flags BUILD COMMAND…: runs SwiftPM so that the dependencies get flags like those of our modules in Package.swift.
 # SwiftPM does not see these variables, so a later `swift run` finds nothing to compile again. It would with -Xswiftc.
 with_flags() (
-    local flags='-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo'
+    # One batch is the nearest to one step for a module with which SwiftPM can still compile plugins.
+    local flags='-driver-batch-count 1'
     [[ ${built[$1]} == */release ]] && flags=-enforce-exclusivity=unchecked
     # The second variable is for Clang: it appends -g0, and does not say so.
     export ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags
