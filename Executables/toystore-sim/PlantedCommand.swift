@@ -17,7 +17,7 @@ struct PlantedCommand: AsyncParsableCommand {
             """)
 
     private static let build =
-        "swift build -c release --traits TLS,PlantedBugs --scratch-path .build/planted --product toystore-sim"
+        "swift build -c release --traits PlantedBugs --scratch-path .build/bugs --product toystore-sim"
 
     @Option(help: "Plant only this bug. (default: all)")
     var bug: String?

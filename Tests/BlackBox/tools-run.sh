@@ -28,7 +28,7 @@ printf '  "/b/toystore.product/Objects.LinkFileList":\n    tool: write-auxiliary
 touch a.o
 
 for signal in INT HUP; do
-    rm -f pipe && mkfifo pipe
+    rm -f pipe && mkfifo pipe && : >run.log
     tee run.log <pipe >/dev/null &
     reader=$!
     env --default-signal=INT tools/run --quick --nodes 2 >pipe 2>&1 &

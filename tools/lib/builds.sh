@@ -28,6 +28,8 @@ with_flags() (
     # The second variable is for Clang: it appends -g0, and does not say so.
     export ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags
     [[ -v DEBUG_INFORMATION ]] || export ADDITIONAL_SWIFT_DRIVER_FLAGS+=' -Xfrontend -gnone' CCC_OVERRIDE_OPTIONS='# +-g0'
+    # SwiftPM passes traits to the compiler in the order of a set. Another order would compile everything again.
+    export SWIFT_DETERMINISTIC_HASHING=1
     set -o pipefail
     if ! has_colours "$1"; then
         "${@:2}" | cat

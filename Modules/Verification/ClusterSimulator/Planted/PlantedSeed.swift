@@ -21,7 +21,7 @@ package struct PlantedSeed: Sendable {
         # Each line has a planted bug, the rule that a run breaks because of it, and the options of that run, separated
         # by tabs. Without the bug, the run passes. Written by `toystore-sim planted --record` and checked by `--check`,
         # which need a build with the trait:
-        # swift build -c release --traits TLS,PlantedBugs --scratch-path .build/planted --product toystore-sim
+        # swift build -c release --traits PlantedBugs --scratch-path .build/bugs --product toystore-sim
         """
 
     /// Returns the seeds in a file, without its comments and empty lines. Throws the first line that is malformed.
