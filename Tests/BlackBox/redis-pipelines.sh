@@ -9,6 +9,8 @@ require_packages python3-venv && require_python_package "$venv" redis 'redis>=5'
 start_flushable_cluster
 passes "$venv/bin/python" "$clients/order.py" 50 "${redis_ports[@]}"
 
+# In a program that has Swift's libraries, Foundation's 35 MiB for Unicode count as data. Smaller stacks make up for it.
+[[ $(ldd "$node_program") == *libswiftCore* ]] || ulimit -S -s $((6 << 10))
 usual=$(ulimit -S -d)
 ulimit -S -d $((256 << 10))
 new_port
