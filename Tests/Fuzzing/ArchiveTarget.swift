@@ -1,4 +1,5 @@
 import GroupSnapshots
+import IdealComponents
 import StateMachines
 
 @testable import ClusterArchive
