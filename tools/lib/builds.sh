@@ -25,8 +25,8 @@ with_flags() (
     # One batch is the nearest to one step for a module with which SwiftPM can still compile plugins.
     local flags='-driver-batch-count 1'
     [[ ${built[$1]} == */release ]] && flags=-enforce-exclusivity=unchecked
-    # The second variable is for Clang: it appends -g0, and does not say so.
     export ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags
+    # The second variable is for Clang: it appends -g0, and does not say so.
     [[ -v DEBUG_INFORMATION ]] || export ADDITIONAL_SWIFT_DRIVER_FLAGS+=' -Xfrontend -gnone' CCC_OVERRIDE_OPTIONS='# +-g0'
     # SwiftPM passes traits to the compiler in the order of a set. Another order would compile everything again.
     export SWIFT_DETERMINISTIC_HASHING=1
