@@ -67,7 +67,7 @@ refused 4 'bucket does not exist' archive
 eventually reports 'bucket does not exist'
 succeeds "${client[@]}" prepare "$bucket"
 AWS_SECRET_ACCESS_KEY=wrong refused 4 'Check the access key' archive
-succeeds "${client[@]}" fill orders 300
+succeeds "${client[@]}" fill orders 3000
 prints '^:300$' resp $((ports[1] + 3)) "RPUSH queue $(echo job-{1..300})"
 parts=(--table=orders --atomic-db=0 --prefix=7)
 contents "${parts[@]}" >original

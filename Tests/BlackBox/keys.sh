@@ -32,12 +32,11 @@ lists_all "after the deletes"
 prints '^\{"keys":\[\{"keyBase64":"/wAK"\}\],"missing":\[\]\}$' curl -s "$url/keys?prefix=%ff&r=all"
 
 new_port
-start n4 --port "$port" --data-dir "$folder/n4" --seed "$TOYSTORE_NODE"
+start n4 --port "$port" --data-dir "$folder/n4" --seed "$TOYSTORE_NODE" --transfer-rate 64KiB
 pids[4]=$pid
 deadline=$((SECONDS + 60))
-until grep -q '^ready ' "$folder/n4.log" && "$toystore" wait --at-most 1s &>/dev/null; do
+until lists_all "while n4 joins" && grep -q '^ready ' "$folder/n4.log" && "$toystore" wait --at-most 200ms &>/dev/null; do
     ((SECONDS <= deadline)) || fail "n4 does not join" "$folder/n4.log"
-    lists_all "while n4 joins"
 done
 kill_now "${pids[2]}"
 lists_all "without n2"

@@ -65,9 +65,8 @@ says n1 '^ready ' 60
 new_port
 start n4 --port "$port" --data-dir "$folder/n4" --seed "$TOYSTORE_NODE"
 deadline=$((SECONDS + 60))
-until grep -q '^ready ' "$folder/n4.log" && "$toystore" wait --at-most 200ms &>/dev/null; do
+until change && grep -q '^ready ' "$folder/n4.log" && "$toystore" wait --at-most 200ms &>/dev/null; do
     ((SECONDS <= deadline)) || fail "n4 does not join" "$folder/n4.log"
-    change
 done
 catches_up "after n4 has joined"
 

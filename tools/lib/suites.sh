@@ -37,11 +37,13 @@ in_lane() {
     lane=$1 FIRST_PORT=$((6000 + 4000 * $1)) run_scripts "${@:2}"
 }
 
+longest_scripts='/(redis-backlogs|teardown-seeds)\.sh$'
+
 # in_lanes COUNT BUILD KIND: runs the scripts of a kind, so many at a time.
 in_lanes() {
     local number all
-    # A fixed order that separates similar scripts, whose loads would add up.
-    mapfile -t all < <(scripts "$3" | sort -R --random-source <(yes))
+    # The longest begin first. The others have a fixed order that separates similar scripts, whose loads would add up.
+    mapfile -t all < <(scripts "$3" | grep -E "$longest_scripts"; scripts "$3" | sort -R --random-source <(yes))
     for ((number = 2; number <= $1; number++)); do begin "lane$number" in_lane "$number" "$2" "${all[@]}"; done
     in_lane 1 "$2" "${all[@]}" || return
     for ((number = 2; number <= $1; number++)); do finish "lane$number" || return; done

@@ -105,16 +105,17 @@ def flood(port):
     """Sends pipelines of writes to a Redis port without an end, whatever the replies are."""
     context = ssl.create_default_context(cafile="ca.pem")
     connections = [context.wrap_socket(socket.create_connection(("127.0.0.1", port)), server_hostname="127.0.0.1")
-                   for _ in range(4)]
+                   for _ in range(16)]
     for connection in connections:
         connection.sendall(b"AUTH " + Path("token").read_bytes())
         assert connection.recv(100) == b"+OK\r\n"
+    pipeline = b"".join(b"SET hot/%d x\r\n" % (index % 100) for index in range(500))
     while True:
         for connection in connections:
-            connection.sendall(b"".join(b"SET hot/%d x\r\n" % index for index in range(100)))
+            connection.sendall(pipeline)
         for connection in connections:
             with connection.makefile() as replies:
-                assert all(replies.readline() for _ in range(100))
+                assert all(replies.readline() for _ in range(500))
 
 
 def prepare(bucket):
