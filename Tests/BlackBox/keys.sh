@@ -35,7 +35,8 @@ new_port
 start n4 --port "$port" --data-dir "$folder/n4" --seed "$TOYSTORE_NODE" --transfer-rate 64KiB
 pids[4]=$pid
 deadline=$((SECONDS + 60))
-until lists_all "while n4 joins" && grep -q '^ready ' "$folder/n4.log" && "$toystore" wait --at-most 200ms &>/dev/null; do
+until lists_all "while n4 joins" && grep -q '^ready ' "$folder/n4.log" &&
+    "$toystore" wait --at-most 200ms &>/dev/null; do
     ((SECONDS <= deadline)) || fail "n4 does not join" "$folder/n4.log"
 done
 kill_now "${pids[2]}"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: alone
 # Three nodes of release 0.6 are upgraded one after another, under the loads of rolling-upgrade-from-0.5.sh. Meanwhile
 # they archive, and a standby, a follower and a trigger of 0.6 go on. Then the standby is upgraded, and promoted.
 version=0.6

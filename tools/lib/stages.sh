@@ -17,17 +17,21 @@ attempt() {
 # The folder with a file for each check that has passed, if the run can be resumed.
 passed=
 
-# resume_from FOLDER: has `once` leave out what has passed with the same files, and record what passes now.
+# resume_from FOLDER: has `once` leave out what has passed with the same files, and record what passes now. A black-box
+# script counts only for itself, through `checksum`.
 resume_from() {
     local tree
-    tree=$(export GIT_INDEX_FILE=$logs/index && git add -A && git write-tree) || return
+    tree=$(
+        export GIT_INDEX_FILE=$logs/index
+        git add -A . ':(exclude,glob)Tests/BlackBox/*.sh' && git write-tree
+    ) || return
     passed=$1/$tree
     [[ -d $passed ]] || { rm -rf "$1" && mkdir -p "$passed"; }
 }
 
 # once NAME COMMAND…: attempts a check, unless it has passed in the run that this one resumes.
 once() {
-    local record=${passed:+$passed/${1//\//:}}
+    local record=${passed:+$passed/${1//\//:}${checksum-}}
     if [[ -e $record ]]; then echo "passed before: $1"; else attempt "$1" recording "$record" "${@:2}"; fi
 }
 
@@ -101,7 +105,7 @@ summarize() {
     if [[ -e $logs/failures ]]; then
         echo "== $0 failed after $((SECONDS - started)) s: ${summary:2}" >&2
         cat "$logs/failures" >&2
-        [[ -z $passed ]] || echo "The same command repeats only these, as long as no file changes." >&2
+        [[ -z $passed ]] || echo "The same command repeats only these, as long as only black-box scripts change." >&2
         return 1
     fi
     [[ -z $passed ]] || rm -r "$passed"

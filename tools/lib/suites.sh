@@ -18,6 +18,11 @@ changed_files() {
 # scripts KIND: prints the scripts with the line `# runs: KIND`; Tests/README.md has the kinds.
 scripts() { grep -lxE "# runs: ($1)" Tests/BlackBox/*.sh; }
 
+# script_checksum SCRIPT: prints a checksum of a script, and of the others that it names.
+script_checksum() {
+    { cat "$1" && grep -oE '[a-z0-9.-]+\.sh' "$1" | (cd Tests/BlackBox && xargs -r cat 2>/dev/null); } | cksum
+}
+
 # run_scripts BUILD SCRIPT…: runs these scripts in turn, with the programs of this build.
 run_scripts() {
     local script begun
@@ -26,8 +31,8 @@ run_scripts() {
         [[ -z ${lane-} ]] || mkdir "$logs/${script##*/}" 2>/dev/null || continue
         echo "-- $script"
         begun=$SECONDS
-        once "PROGRAMS=\$PWD/${built[$1]} bash $script" env "PROGRAMS=$PWD/${built[$1]}" bash "$script" </dev/null ||
-            return
+        checksum=$(script_checksum "$script") once "PROGRAMS=\$PWD/${built[$1]} bash $script" \
+            env "PROGRAMS=$PWD/${built[$1]}" bash "$script" </dev/null || return
         echo "   $((SECONDS - begun)) s"
     done
 }
