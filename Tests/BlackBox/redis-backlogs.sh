@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: alone
 # What Redis does with a backlog, a large job or a wide fan-in works at the atomic port, with the default settings.
 # Each case runs at Redis and at three optimized nodes, which need 4 GiB of memory each.
 #
