@@ -12,22 +12,27 @@ ln -s "$(dirname "$node_program")" .build/debug
 cat >bin/swift <<'END'
 #!/usr/bin/env bash
 [[ $1 == build ]] || exec echo "Swift version 6.2"
+echo "$*" >>"${0%/*}/builds"
 printf '%s\n' 'Building for debugging...' '[1/2] Compiling Ring Ring.swift' 'remark: nothing' ${ERROR:+"$ERROR"}
 [[ -z ${ERROR-} ]]
 END
 chmod +x bin/swift
 PATH=$folder/bin:$PATH
 
-ERROR='Ring.swift:1:1: error: wrong' refused 1 'Ring.swift:1:1: error: wrong' tools/run --quick
+ERROR='Ring.swift:1:1: error: wrong' refused 1 'Ring.swift:1:1: error: wrong' timeout 60 tools/run --quick
 grep -E 'Compiling|remark' out && fail "the error is among the rest of the compiler's output" out
 grep -q Compiling .build/debug.log || fail "the log lacks the compiler's output"
+grep -e '-c release' bin/builds && fail "--quick builds optimized programs"
+ERROR='error: wrong' refused 1 'error: wrong' timeout 60 tools/run
+grep -qe '-c release' bin/builds || fail "tools/run does not build optimized programs" bin/builds
 
 # One of four object files exists.
 printf '  "/b/toystore.product/Objects.LinkFileList":\n    tool: write-auxiliary-file\n    inputs: [%s]\n' \
     "\"$folder/a.o\",\"/b/b.o\",\"/b/c.o\",\"/b/d.o\"" >.build/debug.yaml
 touch a.o
+prints '^, 25 % of the files$' env programs=.build/debug bash -c 'source tools/lib/progress.sh; compiled_share toystore'
 
-for signal in INT HUP; do
+for signal in INT TERM HUP; do
     rm -f pipe && mkfifo pipe && : >run.log
     tee run.log <pipe >/dev/null &
     reader=$!
@@ -42,7 +47,7 @@ for signal in INT HUP; do
     ends "$script" 60
     for node in "${nodes[@]}"; do [[ ! -e /proc/$node ]] || fail "a node outlives tools/run after SIG$signal"; done
 done
-prints '^1$' grep -c 'building toystore-node and toystore: compiling, 25 % of the files' run.log
+prints '^1$' grep -c 'building toystore-node and toystore: ' run.log
 prints '^1$' grep -c 'not optimized' run.log
 grep -E 'Compiling|remark' run.log && fail "the compiler's output is shown" run.log
 [[ -x .build/quick/debug/toystore ]] || fail "the folder of earlier guides lacks the programs"

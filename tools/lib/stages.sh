@@ -17,25 +17,32 @@ attempt() {
 # The folder with a file for each check that has passed, if the run can be resumed.
 passed=
 
-# resume_from FOLDER: has `once` leave out what has passed with the same files, and record what passes now. A black-box
-# script counts only for itself, through `checksum`.
+# Prints a hash of the work tree. A black-box script counts only for itself, through `checksum`.
+tree_hash() (
+    export GIT_INDEX_FILE=$logs/index.$BASHPID
+    git add -A . ':(exclude,glob)Tests/BlackBox/*.sh' && git write-tree && rm "$GIT_INDEX_FILE"
+)
+
+# resume_from FOLDER: has `once` leave out what has passed with the same files, and record what passes now.
 resume_from() {
     local tree
-    tree=$(
-        export GIT_INDEX_FILE=$logs/index
-        git add -A . ':(exclude,glob)Tests/BlackBox/*.sh' && git write-tree
-    ) || return
+    tree=$(tree_hash) || return
     passed=$1/$tree
     [[ -d $passed ]] || { rm -rf "$1" && mkdir -p "$passed"; }
 }
 
-# once NAME COMMAND…: attempts a check, unless it has passed in the run that this one resumes.
+# once NAME COMMAND…: attempts a check, unless it has passed in the run that this one resumes. Git ignores the versions
+# of the dependencies, and some scripts check less for some users.
 once() {
-    local record=${passed:+$passed/${1//\//:}${checksum-}}
+    local record=${passed:+$passed/${1//\//:} $(cksum <<<"${checksum-} $EUID $(cat Package.resolved)")}
     if [[ -e $record ]]; then echo "passed before: $1"; else attempt "$1" recording "$record" "${@:2}"; fi
 }
 
-recording() { "${@:2}" && { [[ -z $1 ]] || touch "$1"; }; }
+# recording FILE COMMAND…: creates the file if the command passes, unless the work tree has changed since the run began.
+recording() {
+    "${@:2}" || return
+    [[ -z $1 || $(tree_hash) != "${passed##*/}" ]] || touch "$1"
+}
 
 # stage NAME ADVICE COMMAND…: attempts the command. If that fails, prints the advice and ends this script.
 stage() {
@@ -45,6 +52,7 @@ stage() {
     attempt "$name" "$@" || status=$?
     if ((status != 0)); then
         echo "== $0 failed at: $name (exit code $status). $advice" >&2
+        [[ ! -e $logs/failures ]] || cat "$logs/failures" >&2
         exit 1
     fi
     results+=("$name $((SECONDS - begun)) s")

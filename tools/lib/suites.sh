@@ -27,8 +27,12 @@ script_checksum() {
 run_scripts() {
     local script begun
     for script in "${@:2}"; do
-        # Another lane may have taken it.
-        [[ -z ${lane-} ]] || mkdir "$logs/${script##*/}" 2>/dev/null || continue
+        if [[ -n ${lane-} ]] && ! mkdir "$logs/${script##*/}" 2>/dev/null; then
+            # Another lane has taken it.
+            [[ -d $logs/${script##*/} ]] && continue
+            echo "cannot write to $logs" >&2
+            return 1
+        fi
         echo "-- $script"
         begun=$SECONDS
         checksum=$(script_checksum "$script") once "PROGRAMS=\$PWD/${built[$1]} bash $script" \
@@ -56,7 +60,7 @@ in_lanes() {
 
 # soak PROGRAM OPTION…: runs the same seeds every time; use `toystore-sim soak` to try fresh ones.
 soak() {
-    once "$1 soak --first-seed 1 ${*:2}" "$1" soak --first-seed 1 "${@:2}" --jobs "$(nproc)" --failures "$logs/seeds"
+    once "$1 soak --first-seed 1 ${*:2}" "$1" soak --first-seed 1 "${@:2}" --jobs "$(nproc)" --failures "$logs/failed"
 }
 
 # Whole clusters in simulated time. A debug build would take about twenty times as long.
