@@ -46,7 +46,7 @@ in_lane() {
     lane=$1 FIRST_PORT=$((6000 + 4000 * $1)) run_scripts "${@:2}"
 }
 
-longest_scripts='/(redis-backlogs|teardown-seeds)\.sh$'
+longest_scripts='/teardown-seeds\.sh$'
 
 # in_lanes COUNT BUILD KIND: runs the scripts of a kind, so many at a time.
 in_lanes() {
