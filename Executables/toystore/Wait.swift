@@ -3,17 +3,20 @@ import ClusterClient
 import NodeCore
 import StateMachines
 
-/// Waits until all members answer, and have the partitions that they own.
+/// Waits until all members answer and have the partitions that they own, and the archive has all earlier writes.
 struct Wait: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Wait until all members are up, and have their data.",
-        usage: "toystore wait [--members <count>] [--at-most <duration>] [<options>]",
+        usage: "toystore wait [--members <count>] [--archive] [--at-most <duration>] [<options>]",
         discussion: """
             If a member is down, this waits until it is removed, or is back and has fetched what it has missed. The \
             standard error shows the progress, and for whom it waits. With --at-most, it also waits for a node that \
             has yet to start, and ends with 3 if it takes too long.
 
             A node that was just started is not a member yet. To wait for it, give the number of members to expect.
+
+            If the cluster has an archive, this then waits until that has all writes so far. It only warns if the \
+            archive has a problem, or the time is over. With --archive, it succeeds only if the archive has them.
             """)
 
     @Option(
@@ -22,6 +25,8 @@ struct Wait: Verb {
     var atMost: Duration?
     @Option(help: ArgumentHelp("Also wait until the cluster has at least this many members.", valueName: "count"))
     var members: Int?
+    @Flag(help: "Insist that the archive has all writes so far, as before a move to a standby.")
+    var archive: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
@@ -30,8 +35,13 @@ struct Wait: Verb {
     }
 
     func run(on console: Console) async throws(CommandFailure) {
+        let deadline: ContinuousClock.Instant? = atMost.map { .now + $0 }
         let json = try await cluster.waitForTransfers(
             on: console, atMost: atMost, needsAllMembers: true, members: members ?? 0)
+        let status: ClusterStatus = try Self.decode(ClusterStatus.self, from: json)
+        if archive || status.archive != nil {
+            try await ArchiveWait(insists: archive, deadline: deadline).run(in: cluster, on: console)
+        }
         if cluster.json { try console.write(json: json) }
     }
 }

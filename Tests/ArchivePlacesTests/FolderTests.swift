@@ -8,7 +8,7 @@ struct FolderTests {
     @Test func aReaderCreatesNothing() async throws {
         try await Site.with { site in
             let files = try site.folder(for: .reading)
-            await expectFailure(.inaccessible, "archive does not exist") { try await files.get("data/a") }
+            await expectFailure(.absent, "archive does not exist") { try await files.get("data/a") }
             await expectFailure(.invalid, "only for reading") { try await files.put("", as: "data/a") }
             try site.write("rows", to: "archive/data/a")
             #expect(try await files.get("data/a") == "rows")
@@ -20,8 +20,8 @@ struct FolderTests {
     @Test func aWriterCreatesAPrivateFolderButNoParent() async throws {
         try await Site.with { site in
             let orphan = try site.folder("mount/archive")
-            await expectFailure(.inaccessible, "mount does not exist") { try await orphan.names(in: "data") }
-            await expectFailure(.inaccessible, "mount does not exist") { try await orphan.put("", as: "data/a") }
+            await expectFailure(.absent, "mount does not exist") { try await orphan.names(in: "data") }
+            await expectFailure(.absent, "mount does not exist") { try await orphan.put("", as: "data/a") }
             try await site.folder().put("rows", as: "data/a")
             let modes = ["archive", "archive/data", "archive/data/a"].map { name in
                 var status = stat()
@@ -38,8 +38,8 @@ struct FolderTests {
             let files = try site.folder()
             try await files.put("rows", as: "data/a")
             try FileManager.default.moveItem(atPath: "\(site.path)/\(name)", toPath: "\(site.path)/away")
-            await expectFailure(.inaccessible, "vanished") { try await files.put("", as: "data/b") }
-            await expectFailure(.inaccessible, "vanished") { try await files.get("data/a") }
+            await expectFailure(.absent, "vanished") { try await files.put("", as: "data/b") }
+            await expectFailure(.absent, "vanished") { try await files.get("data/a") }
             try FileManager.default.moveItem(atPath: "\(site.path)/away", toPath: "\(site.path)/\(name)")
             #expect(try await files.names(in: "data") == ["data/a"])
         }
@@ -96,7 +96,7 @@ struct FolderTests {
             #expect(try site.contents() == kept)
 
             await living.remove()
-            await expectFailure(.inaccessible, "does not exist") { try await use(living) }
+            await expectFailure(.absent, "does not exist") { try await use(living) }
             #expect(try site.contents() == ["other"])
         }
     }

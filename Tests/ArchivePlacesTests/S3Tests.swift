@@ -22,10 +22,10 @@ struct S3Tests {
     @Test func aMissingBucketIsNotAMissingFile() async throws {
         try await MockS3.with { server in
             let files = try server.files("s3://other")
-            await expectFailure(.inaccessible, "does not exist") { try await files.get("data/a") }
-            await expectFailure(.inaccessible, "does not exist") { try await files.names(in: "data") }
-            await expectFailure(.inaccessible, "does not exist") { try await files.put("", as: "data/a") }
-            await expectFailure(.inaccessible, "does not exist") { try await files.delete("data/a") }
+            await expectFailure(.absent, "does not exist") { try await files.get("data/a") }
+            await expectFailure(.absent, "does not exist") { try await files.names(in: "data") }
+            await expectFailure(.absent, "does not exist") { try await files.put("", as: "data/a") }
+            await expectFailure(.absent, "does not exist") { try await files.delete("data/a") }
         }
     }
 

@@ -64,6 +64,18 @@ struct ArchiveFormatTests {
         #expect(try content(of: manifest.file) == content(of: sample.choose().manifest.file))
     }
 
+    @Test func `a note with losses and deleted tables has these bytes`() throws {
+        var note = ArchiveNote(serial: 2, newest: PointName(number: 1, time: 3, isWhole: true), heldUntil: 4)
+        note.losses = [LostSpan(5...6)]
+        note.deletedTables = [DeletedTable(name: "t", time: 7)]
+        func word(_ last: UInt8) -> [UInt8] { [0, 0, 0, 0, 0, 0, 0, last] }
+        let fields = [
+            [52, 2, 1], word(3), [1], word(4), [1, 1, 0, 0], [1, 1], word(5), word(6), [1, 1, 116], word(7),
+        ]
+        #expect(note.packed == ByteBuffer(bytes: fields.joined()))
+        #expect(try ArchiveNote(packed: note.packed) == note)
+    }
+
     @Test func eachBaseCountsItsOwnChanges() throws {
         let archive = try SampleArchive()
         try archive.addBases()

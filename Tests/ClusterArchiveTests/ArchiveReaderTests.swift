@@ -31,7 +31,7 @@ struct ArchiveReaderTests {
         sample.files.merge(other.files) { $1 }
         #expect(archiveFailure { try sample.open() }?.kind == .foreign)
         sample.files = [:]
-        #expect(archiveFailure { try sample.open() }?.kind == .inaccessible)
+        #expect(archiveFailure { try sample.open() }?.kind == .absent)
     }
 
     @Test func anOlderPointNeverStandsInForAMissingOne() throws {
@@ -83,7 +83,7 @@ struct ArchiveReaderTests {
         #expect(chosen == [[.table(7)], nil, nil, [.table(8)]])
     }
 
-    @Test func pollingCostsTwoListingsAndFindsAManifestThatComesLate() throws {
+    @Test func pollingCostsThreeListingsAndFindsAManifestThatComesLate() throws {
         try sample.addNote()
         let archive = try sample.open()
         var calls: [MemoryBucket.Call] = []
@@ -92,7 +92,7 @@ struct ArchiveReaderTests {
             return .succeeds(after: .zero)
         }
         try sample.wait(archive.refresh)
-        #expect(calls == [.list("notes"), .list("points")])
+        #expect(calls == [.list("notes"), .list("points"), .list("points")])
         for _ in 1...2 { try sample.addChanges() }
         sample.files[sample.manifests[1].file.name] = nil
         try sample.wait(archive.refresh)

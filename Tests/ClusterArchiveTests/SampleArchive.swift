@@ -49,6 +49,12 @@ final class SampleArchive {
         set { bucket.store.files = newValue }
     }
 
+    /// Puts a copy of the files back, with the points that it has.
+    func goBack(to copy: [String: ByteBuffer]) {
+        files = copy
+        manifests.removeAll { copy[$0.file.name] == nil }
+    }
+
     func put(_ file: ArchiveFile) { files[file.name] = file.bytes }
 
     func wait<Value>(_ job: (@escaping ArchiveCompletion<Value>) -> Void) throws(ArchiveFailure) -> Value {

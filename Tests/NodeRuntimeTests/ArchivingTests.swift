@@ -67,12 +67,14 @@ extension ClusterStatus {
     private let folder: String = NSTemporaryDirectory() + "toystore-archive-\(UUID().uuidString)"
 
     /// Runs a node for each setting of `--archive`.
-    private func withCluster(_ places: [String?], _ body: ([NodeServer]) async throws -> Void) async throws {
+    private func withCluster(
+        _ places: [String?], every interval: Duration = .seconds(1), _ body: ([NodeServer]) async throws -> Void
+    ) async throws {
         var rest = places[...]
         let cluster = try await LocalCluster(places.count) {
             $0.tableShardCount = 2
             $0.archive.place = rest.removeFirst()
-            $0.archive.interval = .seconds(1)
+            $0.archive.interval = interval
             $0.archive.limits.pauses = Duration.milliseconds(100)...Duration.seconds(2)
         }
         do { try await body(cluster.nodes) } catch { Issue.record(error) }
@@ -105,6 +107,19 @@ extension ClusterStatus {
             }
         }
         return count
+    }
+
+    @Test func `a clean stop leaves all writes in the archive, although no point was due`() async throws {
+        try await withCluster([folder], every: .seconds(3600)) { nodes in
+            try await LoopClient.all(of: nodes[0])[0].create()
+            try await nodes[0].wait { $0.archive?.window != nil }
+            try await nodes[0].writeEachKind("last")
+            await nodes[0].stop(grace: .seconds(60))
+            let loop = JobLoop()
+            let count = try? await countParts(with: "last", on: loop)
+            await loop.shutDown()
+            #expect(count == 3)
+        }
     }
 
     @Test func `points have all kinds of data, also after the archiver has stopped`() async throws {

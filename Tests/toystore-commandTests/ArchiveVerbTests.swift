@@ -47,6 +47,23 @@ import Testing
         #expect(damaged.text.contains("lost from 1970-01-01T00:02:00.000Z to 1970-01-01T00:02:00.000Z: the plain keys"))
     }
 
+    @Test func `without a verification, a part is not called restorable if the listing lacks its file`() async throws {
+        try folder.addPoint(["cart/3": "jam"])
+        try folder.removeData(of: 2)
+        let shown = await toystoreProgram(["archive", folder.path])
+        #expect(shown.status == .no)
+        #expect(
+            shown.text.contains(#/plain keys +lost/#) && shown.text.contains(#/table orders +restorable/#), "\(shown)")
+        #expect(shown.text.contains("the last whole point before that: --at 1970-01-01T00:01:00.000Z"))
+    }
+
+    @Test func `a misspelt table gets the names of those that exist`() async throws {
+        let failure = await #expect(throws: CommandFailure.self) {
+            try await search { try await $0.point(for: [.table(named: "order")], at: .since1970(60_000)) }
+        }
+        #expect(failure?.message.contains("there were orders, users") == true)
+    }
+
     @Test func `a prefix comes back as it was, beside the present values or over them`() async throws {
         try await StoringNode.run { node in
             node.write("oops", at: "cart/1", seconds: 1)
@@ -77,7 +94,7 @@ import Testing
         arguments: [
             ([], .usage, "the archive's own cluster"), (["--revive"], .usage, "the archive's own cluster"),
             (["--as-writes", "", "--at", "1h"], .no, "outside the archive's window"),
-            (["--as-writes", ""], .no, "is missing"), (["--table", "never"], .no, "it did not exist then"),
+            (["--as-writes", ""], .no, "is missing"), (["--table", "never"], .no, "never did not exist at"),
             (["--table", "orders", "--named-backup", "b"], .no, "0 backups"),
             (["--named-backup", "b"], .usage, "exactly one --table"), (["--follow", "--at", "1m"], .usage, "takes no"),
             (["--verify", "--table", "orders"], .usage, "takes no"), (["--accept-damage"], .usage, "is for a backup"),

@@ -13,6 +13,8 @@ struct Archive: Verb {
 
             Each part has a full copy, its base, and the changes since. Its size is that of both. A key counts as \
             a change at each point at which it was written or deleted. toystore restore brings the data back.
+
+            Exits with 1 if a file is missing that the last point needs.
             """)
 
     @Argument(help: "The folder, or s3://BUCKET/PREFIX, that the nodes have as --archive.", completion: .directory)
@@ -37,16 +39,22 @@ struct Archive: Verb {
             let now = archive.loop.time.wall
             let bytes: Int = try await archive.run { $0.measure(then: $1) }
             var report = ArchiveReport(archive.label, index, bytes: bytes, now: now)
-            let findings: ArchiveVerdict? = if verifies { try await verdict(of: archive, on: console) } else { nil }
-            report.verification = findings.map { VerdictReport($0, index) }
+            var findings: ArchiveVerdict? = if verifies { try await verdict(of: archive, on: console) } else { nil }
             if let newest = index.points.last {
                 do {
                     let manifest: PointManifest = try await archive.run { $0.manifest(of: newest.number, then: $1) }
+                    if !verifies {
+                        let listed: ArchiveVerdict = try await archive.run {
+                            ArchiveVerification.checkFiles(of: manifest, in: $0, then: $1)
+                        }
+                        findings = listed.losses.isEmpty ? nil : listed
+                    }
                     report.parts = ArchiveReport.Part.all(of: manifest, in: index, losses: findings?.losses ?? [])
                 } catch let failure as ArchiveFailure where verifies && failure.kind != .unavailable {
                     // The verdict names it, or the point was retired meanwhile.
                 }
             }
+            report.verification = findings.map { VerdictReport($0, index) }
             return report
         }
         try console.write(asJSON ? report.json : report.text(for: console.screen))

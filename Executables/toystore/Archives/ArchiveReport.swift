@@ -82,18 +82,28 @@ struct ArchiveReport: Encodable {
         let time: String
     }
 
+    struct Deleted: Encodable {
+        let table: String
+        /// The last time at which it can be restored.
+        let time: String
+    }
+
     let cluster: String
     let encrypted: Bool
     let bytes: Int
     /// The times at which everything can be restored, but for the gaps. Absent until a point is whole.
     let window: Window?
     let gaps: [Window]
+    /// The points in it that the cluster has found to lack files.
+    let lost: [Window]
     let points: Int
     let partialPoints: Int
     let lastPoint: LastPoint?
     var parts: [Part] = []
     let namedBackups: [Named]
-    /// Only present after `--verify`.
+    /// The tables that were deleted or replaced.
+    let deletedTables: [Deleted]
+    /// Only present after `--verify`, or if the listing lacks a file.
     var verification: VerdictReport?
 
     init(_ label: ArchiveLabel, _ index: PointIndex, bytes: Int, now: UInt64) {
@@ -102,6 +112,10 @@ struct ArchiveReport: Encodable {
         self.bytes = bytes
         window = index.window.map(Window.init)
         gaps = (index.note?.gaps ?? []).map { Window($0.start...$0.end) }
+        lost = (index.note?.losses ?? []).map { Window($0.first...$0.last) }
+        deletedTables = (index.note?.deletedTables ?? []).map {
+            Deleted(table: $0.name, time: ValueReport.time($0.time))
+        }
         points = index.points.count
         partialPoints = index.points.count { !$0.isWhole }
         lastPoint = index.points.last.map { point in
@@ -129,6 +143,12 @@ struct ArchiveReport: Encodable {
     func text(for screen: Screen) -> String {
         var sections = [summary]
         if !parts.isEmpty { sections.append(contents.text(for: screen)) }
+        if !deletedTables.isEmpty {
+            var table = Table(columns: [.left, .left])
+            table.add(header: ["DELETED OR REPLACED TABLE", "RESTORE IT WITH"])
+            for deleted in deletedTables { table.add([deleted.table, "--at \(deleted.time)"]) }
+            sections.append(table.text(for: screen))
+        }
         if !namedBackups.isEmpty {
             var table = Table(columns: [.left, .left, .left, .left])
             table.add(header: ["NAMED BACKUP", "TABLE", "TIME", "ID"])
@@ -145,6 +165,7 @@ struct ArchiveReport: Encodable {
             "window: " + (window.map { "\($0.from) to \($0.to)" } ?? "none, until the first copy is complete"),
         ]
         lines += gaps.map { "gap: \($0.from) to \($0.to)" }
+        lines += lost.map { "lost: \($0.from) to \($0.to)" }
         if let last = lastPoint {
             let held = last.heldUntil == last.time ? "" : "still current "
             lines.append("last point: \(last.time), \(held)\(Quantity.seconds(last.ageSeconds)) ago")
@@ -181,6 +202,8 @@ struct VerdictReport: Encodable {
         let lastPoint: Int
         let from: String?
         let to: String?
+        /// The time of the last point before them that can be restored whole.
+        let lastSound: String?
         /// Absent if all parts are lost.
         let parts: [String]?
     }
@@ -197,10 +220,15 @@ struct VerdictReport: Encodable {
         let reasons: [ArchiveFailure] = verdict.flaws + verdict.losses.map(\.reason) + verdict.lostBackups.map(\.reason)
         sound = verdict.isSound
         flaws = Set(reasons.map(\.description)).sorted()
-        losses = verdict.losses.map {
-            Loss(
-                firstPoint: $0.points.lowerBound, lastPoint: $0.points.upperBound, from: time(of: $0.points.lowerBound),
-                to: time(of: $0.points.upperBound), parts: $0.parts)
+        let spans: [LostSpan] = index.spans(of: verdict.losses) + (index.note?.losses ?? [])
+        losses = verdict.losses.map { loss in
+            let start: UInt64 = index.spans(of: [loss]).first?.first ?? 0
+            return Loss(
+                firstPoint: loss.points.lowerBound, lastPoint: loss.points.upperBound,
+                from: time(of: loss.points.lowerBound),
+                to: time(of: loss.points.upperBound),
+                lastSound: index.lastSoundPoint(before: start, despite: spans).map { ValueReport.time($0.time) },
+                parts: loss.parts)
         }
         lostBackups = verdict.lostBackups.map(\.backup.name)
     }
@@ -213,6 +241,7 @@ struct VerdictReport: Encodable {
             let to = loss.to ?? "point \(loss.lastPoint)"
             lines.append("lost from \(from) to \(to): \(loss.parts?.joined(separator: ", ") ?? "everything")")
         }
+        if let time = losses.last?.lastSound { lines.append("the last whole point before that: --at \(time)") }
         lines += lostBackups.map { "lost: the named backup \($0)" }
         return lines.map { $0 + "\n" }.joined()
     }

@@ -146,7 +146,7 @@ final class ArchiveSource: RestoreSource {
         let progress = BackupProgress("checking", byteCount: wanted.reduce(0) { $0 + $1.storedBytes }, on: console)
         defer { progress.end() }
         for rows in wanted {
-            let id = label.source(of: rows.part.id, at: point.number)
+            let id = label.source(of: rows.part.id, at: found.manifest)
             switch rows.part.id {
             case .tokens: break
             case .keys:

@@ -98,7 +98,7 @@ extension ArchiveFailure {
         switch kind {
         case .damaged, .outsideWindow: .no
         case .wrongKey, .foreign, .invalid: .usage
-        case .unavailable, .inaccessible: .notWritten
+        case .unavailable, .inaccessible, .absent: .notWritten
         }
     }
 }

@@ -91,8 +91,9 @@ struct PointSearch {
                 }
                 chosen.append(point)
             } catch let failure as ArchiveFailure where failure.kind == .outsideWindow {
-                guard case .table(let name) = scope, let last = try? await lastTime(of: scope, before: time) else {
-                    throw failure
+                guard case .table(let name) = scope else { throw failure }
+                guard let last = try? await lastTime(of: name, before: time) else {
+                    throw (try? await unknown(name, at: time)) ?? failure
                 }
                 let text = ValueReport.time(last)
                 throw CommandFailure(
@@ -102,15 +103,35 @@ struct PointSearch {
         return chosen
     }
 
-    /// Returns the last time at which a table that is gone could be restored. It looks back in growing steps, and then
-    /// bisects, so it can miss a table whose life was short compared to its age.
-    private func lastTime(of table: PointScope, before time: UInt64?) async throws -> UInt64? {
+    /// Returns the failure that names the tables at a time, unless one of them has the name.
+    private func unknown(_ name: String, at time: UInt64?) async throws -> (any Error)? {
+        let index = try await archive.index()
+        guard let point = index.points.last(where: { $0.time <= time ?? .max }) else { return nil }
+        let manifest: PointManifest = try await archive.run { $0.manifest(of: point.number, then: $1) }
+        let names: [String] = manifest.parts.map(\.name).filter { !$0.isEmpty }.sorted()
+        guard !names.contains(name), !manifest.contents.isCatalogueUnreadable else { return nil }
+        let others =
+            names.isEmpty
+            ? "there were no tables"
+            : "there were \(names.prefix(20).joined(separator: ", "))\(names.count > 20 ? " and more" : "")"
+        return CommandFailure(
+            .no,
+            "the table \(name) did not exist at \(ValueReport.time(point.time)), when \(others). Correct the name, or choose another time."
+        )
+    }
+
+    /// Returns the last time at which a table that is gone could be restored. Unless the note has that, it looks back in
+    /// growing steps, and then bisects, so it can miss a table whose life was short compared to its age.
+    private func lastTime(of name: String, before time: UInt64?) async throws -> UInt64? {
+        let table = PointScope.table(named: name)
         let points: [PointName] = try await archive.index().points.filter { $0.time <= time ?? .max }.reversed()
         func part(at distance: Int) async throws -> ArchivedPart? {
             let manifest: PointManifest = try await archive.run { $0.manifest(of: points[distance].number, then: $1) }
             return manifest.parts(in: table).first
         }
         guard !points.isEmpty, try await part(at: 0) == nil else { return nil }
+        let noted: DeletedTable? = try await archive.index().note?.deletedTables.first { $0.name == name }
+        if let noted, noted.time <= time ?? .max { return noted.time }
         var absent = 0
         var present = points.count
         var last: Int?

@@ -9,10 +9,12 @@ struct Promote: Verb, Sendable {
         abstract: "Let a standby serve clients, and stop following for good.",
         discussion: """
             A standby is a cluster that toystore restore --follow fills. If its archive can be read, the latest whole \
-            point is applied first. If the archive is gone, the standby keeps the point that it has. The command \
+            point is applied first. If the archive is gone, the standby keeps the point that it has. If its \
+            place refuses this command, nothing changes. The command \
             needs neither the primary nor a follower, and can be repeated.
 
-            The primary does not learn of it. If that still runs, stop its clients first.
+            The primary does not learn of it. If that still runs, first stop its clients, and run \
+            toystore wait --archive there.
 
             Exits with 1 if the first copy is not complete, or a point that was begun cannot be completed.
             """)

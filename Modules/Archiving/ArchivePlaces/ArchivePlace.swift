@@ -40,27 +40,30 @@ package enum ArchivePlace: Equatable, Sendable, CustomStringConvertible {
 
     /// Returns the bucket for the jobs of a loop. It reads the settings for S3, but does not touch the place.
     package func bucket(
-        for access: Access, environment: [String: String], on loop: JobLoop, timeout: Duration = PlaceBucket.timeout
+        for access: Access, environment: [String: String], on loop: JobLoop, timeout: Duration? = nil
     ) throws(ArchiveFailure) -> PlaceBucket {
         try prepareBucket(for: access, environment: environment, timeout: timeout)(loop)
     }
 
     /// Does the same for a loop that does not exist yet.
     package func prepareBucket(
-        for access: Access, environment: [String: String], timeout: Duration = PlaceBucket.timeout
+        for access: Access, environment: [String: String], timeout: Duration? = nil
     ) throws(ArchiveFailure) -> @Sendable (JobLoop) -> PlaceBucket {
         let store: any FileStore
+        let usualTimeout: Duration
         switch self {
         case .folder(let path):
             store = FolderStore(Folder(path, mayCreate: access == .writing, isDurable: true))
+            usualTimeout = PlaceBucket.timeout
         case .s3(let location):
             #if TLS
             store = S3Store(client: try S3Client(location, environment: environment))
+            usualTimeout = S3Client.timeout
             #else
             throw ArchiveFailure(needingTLS: location.description)
             #endif
         }
-        return { PlaceBucket(store, at: description, for: access, on: $0, timeout: timeout) }
+        return { PlaceBucket(store, at: description, for: access, on: $0, timeout: timeout ?? usualTimeout) }
     }
 
     /// Returns whether this is a folder inside a directory, or around it. A mount that hangs is neither.

@@ -2,11 +2,10 @@ package typealias ArchiveCompletion<Value> = (Result<Value, ArchiveFailure>) -> 
 
 /// Why work on an archive has failed.
 package struct ArchiveFailure: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The numbers travel between nodes.
     package enum Kind: UInt8, Sendable {
         /// The bucket or the cluster cannot serve it now, and a repetition may succeed.
         case unavailable = 0
-        /// The place does not exist, refuses the credentials, or has no archive.
+        /// The place is there, but refuses the call: for its credentials, or because the file is locked.
         case inaccessible = 1
         /// The key is wrong, missing, or given for an archive without one.
         case wrongKey = 2
@@ -17,6 +16,8 @@ package struct ArchiveFailure: Error, Equatable, Sendable, CustomStringConvertib
         /// The archive has no point for the time, or the point lacks what is wanted.
         case outsideWindow = 5
         case invalid = 6
+        /// The place does not exist, or does not have the archive.
+        case absent = 7
     }
 
     package let kind: Kind

@@ -47,6 +47,18 @@ extension PlantedBug {
     package static var retentionFollowsClockJump: PlantedBug { PlantedBug() }
     /// Files are deleted before the note that retires them is in the bucket.
     package static var filesGoBeforeTheirNote: PlantedBug { PlantedBug() }
+    /// An archiver checks the place's files only at its start.
+    package static var lostFileGoesUnnoticed: PlantedBug { PlantedBug() }
+    /// The age of the archive counts from any point, whole or not.
+    package static var partialPointsPassForWhole: PlantedBug { PlantedBug() }
+    /// An archiver answers the order of a point with the last one.
+    package static var orderIsAnsweredAtOnce: PlantedBug { PlantedBug() }
+    /// The wait for the archive ends with a partial point.
+    package static var partialPointEndsWait: PlantedBug { PlantedBug() }
+    /// A follower applies changes that do not follow the standby's point, but another with its number.
+    package static var followerMixesHistories: PlantedBug { PlantedBug() }
+    /// A follower's heartbeat does not say that its attempts fail.
+    package static var followerHidesTrouble: PlantedBug { PlantedBug() }
     /// A standby merges a follower's keys under the current generation, however long ago it has checked their pass.
     package static var lateMergeIsStampedAnew: PlantedBug { PlantedBug() }
     /// A standby can be promoted while a point is being applied.

@@ -50,7 +50,11 @@ package struct ArchiveSummary: Hashable, Sendable, Codable {
     package var lastPoint: Point?
     /// The progress while something has no complete base.
     package var bases: Bases?
-    /// Whether points have stopped.
+    /// The age of the last state that can be restored whole, which is what a restore would lose.
+    package var ageSeconds: UInt64?
+    /// About how much of the window cannot be restored, because the place has lost files.
+    package var lostSeconds: UInt64?
+    /// Whether whole points have stopped.
     package var overdue: Bool = false
     package var bytes: Int?
 

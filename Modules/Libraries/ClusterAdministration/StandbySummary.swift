@@ -7,6 +7,8 @@ package struct StandbySummary: Hashable, Sendable, Codable {
     package var lagSeconds: UInt64?
     /// Whether a follower has reported within the last minute.
     package var followerHeard: Bool?
+    /// Whether it has all of one point now, so that a promotion needs no archive.
+    package var promotable: Bool?
 
     package init() {}
 }

@@ -76,6 +76,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let streams: Self = Self(rawValue: 1 << 29)
     /// Stores its data on disks that its operator has declared encrypted. A setting adds it, and not the build.
     package static let encryptedDisks: Self = Self(rawValue: 1 << 30)
+    /// Keeps a standby's record of format 2, and orders a point of the archive for any client.
+    package static let archiveHealth: Self = Self(rawValue: 1 << 31)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -87,7 +89,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let own: Self = [
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams,
+        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
     ]
 }
 

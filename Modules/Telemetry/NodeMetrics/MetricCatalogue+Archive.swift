@@ -4,9 +4,12 @@ extension MetricCatalogue {
     static let archive: [Metric] = [
         .gauge(
             "toystore_archive_age_seconds",
-            "The time since the archive has last recorded that its newest point is current."
-        ) { $0.runtime.archive?.lastPoint?.ageSeconds },
-        .gauge("toystore_archive_overdue", "1 if no point was made or confirmed for three intervals and two minutes.") {
+            "The age of the last state that the archive can restore whole."
+        ) { $0.runtime.archive?.ageSeconds },
+        .gauge("toystore_archive_lost_seconds", "About how much of the window needs files that the place has lost.") {
+            $0.runtime.archive?.lostSeconds
+        },
+        .gauge("toystore_archive_overdue", "1 if the archive has stopped getting whole points.") {
             $0.runtime.archive?.overdue
         },
         .gauge("toystore_archive_point_whole", "1 if everything can be restored at the newest point.") {

@@ -315,7 +315,10 @@ public final class Simulation {
             ("backups", isDrawn && seed % 4 == 3, { BackupDrill(seed: seed, tracer: tracer).run() }),
         ]
         // Runs without an archive have all other drills, which would take most of the time.
-        let ofArchive = [(name: "the archive", isDue: true, run: { ArchiveDrill(seed: seed).run() })]
+        let ofArchive = [
+            (name: "the archive", isDue: true, run: { ArchiveDrill(seed: seed).run() }),
+            (name: "the archive's health", isDue: true, run: { HealthDrill(seed: seed).run() }),
+        ]
         for drill in archive == nil ? drills : ofArchive where drill.isDue {
             furtherChecks.append("the drill for \(drill.name)")
             if let violation = drill.run() { return (drill.name, violation) }

@@ -23,7 +23,19 @@ package final class MemoryBucket: Bucket {
         /// The names that were put with other bytes than they had, which the port forbids.
         package fileprivate(set) var overwritten: [String] = []
 
+        /// Says whether a lock keeps a file from being replaced or deleted.
+        package var isLocked: (String) -> Bool = { _ in false }
+        /// Whether each call is refused, as for wrong keys.
+        package var refusesAll: Bool = false
+
         package init() {}
+
+        fileprivate func refuses(_ call: Call) -> Bool {
+            switch call {
+            case .put(let name), .delete(let name): refusesAll || files[name] != nil && isLocked(name)
+            case .get, .list: refusesAll
+            }
+        }
     }
 
     package let store: Store
@@ -69,9 +81,13 @@ package final class MemoryBucket: Bucket {
     ) {
         switch fate(call) {
         case .succeeds(let delay):
-            scheduler.after(delay) { next(.success(effect())) }
+            scheduler.after(delay) { [store] in
+                next(
+                    store.refuses(call)
+                        ? .failure(ArchiveFailure(.inaccessible, "the bucket refuses \(call)")) : .success(effect()))
+            }
         case .fails(let delay, let effectDelay):
-            if let effectDelay { scheduler.after(effectDelay) { _ = effect() } }
+            if let effectDelay { scheduler.after(effectDelay) { [store] in if !store.refuses(call) { _ = effect() } } }
             scheduler.after(delay) { next(.failure(ArchiveFailure(.unavailable, "the bucket has failed at \(call)"))) }
         }
     }

@@ -33,7 +33,10 @@ private final class Electorate {
         let bucket = MemoryBucket(cluster.bucket.store, scheduler: cluster.scheduler)
         let archiver = Archiver(cluster.settings, node: cluster, bucket: bucket, scheduler: cluster.scheduler)
         archivers[index] = archiver
-        ArchiverElection(of: archiver) { self.choice(at: index) }.run()
+        let election = ArchiverElection(of: archiver) {
+            self.archivers[index] === archiver ? self.choice(at: index) : ArchiverChoice(at: .zero, among: [])
+        }
+        election.run()
         cluster.run(3)
         return bucket
     }
@@ -93,6 +96,29 @@ private final class Electorate {
         #expect(nodes.active == [1])
     }
 
+    @Test func `the longest retention counts until all members agree, and the check fails meanwhile`() throws {
+        let nodes = try Electorate()
+        var health = ArchiveHealth(place: "/a")
+        func disagreement() throws -> String? {
+            health.receive(try ApplyAnswer(packed: ApplyAnswer.logbook(nodes.cluster.report()).packed))
+            return health.judge(as: .ordinary, with: nodes.members, at: nodes.cluster.scheduler.time.wall).disagreement?
+                .message
+        }
+        nodes.start(0)
+        nodes.cluster.settings.retention = .seconds(4)
+        nodes.start(1)
+        nodes.unreachable = 0
+        try nodes.cluster.work(for: 20)
+        #expect(nodes.active == [1])
+        #expect(try nodes.cluster.open().index.oldestPoint == 1)
+        #expect(try disagreement()?.hasPrefix("n1 has a shorter --archive-keep than n0") == true)
+        nodes.bootIDs[0] = 2
+        nodes.start(0)
+        try nodes.cluster.work(for: 10)
+        #expect(try nodes.cluster.open().index.oldestPoint > 1)
+        #expect(try disagreement() == nil)
+    }
+
     @Test func `a node that has started again without the setting is passed over`() throws {
         let nodes = try Electorate()
         let queue = nodes.members.map { ArchiverCandidate(node: $0.id, bootID: 1, turn: 1, place: "/a") }
@@ -147,8 +173,65 @@ private final class Electorate {
         var health = ArchiveHealth(place: nil)
         health.receive(.record(hasRecord ? StandbyRecord(archive: 1, place: "/a") : nil))
         let times: [UInt64] = [500_000, 550_000, 570_000]
-        let complains = times.map { health.judge(as: .standby, with: [], at: $0).standstill != nil }
-        #expect(complains == [false, false, true])
+        let complains = times.map { health.judge(as: .standby, with: [], at: $0).standstill?.message }
+        #expect(complains.map { $0?.contains("first copy") } == [true, true, false])
+        #expect(complains[2]?.contains("hears no follower") == true)
+    }
+
+    @Test(arguments: [false, true])
+    func `a standby whose follower is heard fails if it stays inside a point, or behind`(isInside: Bool) {
+        var point = StandbyPoint(number: 1, time: 1000)
+        point.details.interval = 10_000
+        var record = StandbyRecord(archive: 1, place: "/a")
+        record.begin(point)
+        record.finish()
+        if isInside { record.begin(StandbyPoint(number: 2, time: 2000)) }
+        var health = ArchiveHealth(place: nil)
+        let verdicts = [2000, 60_000, 70_000, 160_000].map { (time: UInt64) in
+            record.heardAt = time
+            health.receive(.record(record))
+            return health.judge(as: .standby, with: [], at: time)
+        }
+        #expect(verdicts.map(\.problems.count) == [0, 0, isInside ? 1 : 0, 1])
+        #expect(verdicts[0].standby?.promotable == !isInside)
+    }
+
+    @Test func `the age and the check go by the last whole point, and so does a wait`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.start()
+        cluster.keys.silentMembers = 2
+        var wait = PointWait()
+        var health = ArchiveHealth(place: "/a")
+        func judge() throws -> (verdict: ArchiveHealth.Verdict, hasEnded: Bool) {
+            let report = try cluster.wait { cluster.logbook.report(for: wait, then: $0) }
+            health.receive(.logbook(report))
+            return (health.judge(as: .ordinary, with: [], at: cluster.scheduler.time.wall), wait.isEnded(by: report))
+        }
+        #expect(try !judge().hasEnded)
+        try cluster.work(for: 40)
+        let partial = try judge()
+        #expect(!partial.hasEnded && partial.verdict.archive?.overdue == true)
+        #expect(partial.verdict.archive?.ageSeconds ?? 0 >= 40)
+        #expect(partial.verdict.standstill?.message.contains("no whole point after") == true)
+        cluster.heal()
+        cluster.run(5)
+        #expect(try judge().hasEnded && judge().verdict.problems.isEmpty)
+    }
+
+    @Test func `a wait gets a point at once, also if the logbook loses its order`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.settings.interval = .seconds(3600)
+        cluster.start()
+        try cluster.write("last")
+        var wait = PointWait()
+        func ask() throws -> Bool { wait.isEnded(by: try cluster.wait { cluster.logbook.report(for: wait, then: $0) }) }
+        let earlier = cluster.groups.tables.groups[Logbook.group]
+        #expect(try !ask())
+        cluster.groups.tables.groups[Logbook.group] = earlier
+        #expect(try !ask() && !ask())
+        cluster.run(2)
+        #expect(try ask())
+        try cluster.judge()
     }
 
     @Test func `a standby shows its lag, and misses its follower after a minute`() {

@@ -43,8 +43,56 @@ import Testing
         try fallBehind()
         let archive = site.primary.archive
         if isSilent { archive.bucket.fate = { _ in .succeeds(after: .seconds(3600)) } } else { archive.files = [:] }
-        #expect(try site.promote().setback?.archiveKind == (isSilent ? .unavailable : .inaccessible))
+        #expect(try site.promote().setback?.archiveKind == (isSilent ? .unavailable : .absent))
         try site.expect(point: 1)
+    }
+
+    @Test func `a place that refuses is not taken for gone`() throws {
+        try fallBehind()
+        site.primary.archive.bucket.store.refusesAll = true
+        let failure = #expect(throws: FollowFailure.self) { try site.promote() }
+        #expect(failure?.description.contains("--no-archive") == true)
+        site.primary.archive.bucket.store.refusesAll = false
+        _ = try site.promote()
+        try site.expect(point: 2)
+    }
+
+    @Test func `another archive at the same place is refused, even if it has no later point`() throws {
+        try site.followOnce()
+        let other = try SampleArchive(id: 0xa2)
+        try other.addBases()
+        site.primary.archive.files = other.files
+        #expect(throws: FollowFailure.self) { try site.promote() }
+        #expect(site.cluster.ring.role == .standby)
+    }
+
+    @Test func `a follower gets the time to finish its point`() throws {
+        try fallBehind()
+        site.cluster.delayMerge = { [scheduler = site.scheduler] in scheduler.after(.seconds(3), then: $0) }
+        try site.follow(for: .seconds(2))
+        #expect(try site.record()?.applying?.number == 2)
+        _ = try site.promote(readsArchive: false)
+        try site.expect(point: 2)
+    }
+
+    @Test func `a follower that sees the place gets the time to catch up`() throws {
+        try site.follow()
+        try site.addPoint(setting: "a", to: "2")
+        #expect(try site.promote(at: MemoryBucket(scheduler: site.scheduler)).setback?.archiveKind == .absent)
+        try site.expect(point: 2)
+    }
+
+    @Test func `a value that is too large stalls the follower before its point, and the record says why`() throws {
+        try site.follow()
+        site.cluster.valueByteLimit = 10
+        try site.addPoint(setting: "a", to: "eleven byte")
+        site.scheduler.run(for: .seconds(30))
+        try site.expect(point: 1)
+        #expect(try site.record()?.trouble?.contains("--max-value-size") == true)
+        site.cluster.valueByteLimit = 11
+        site.scheduler.run(for: .seconds(10))
+        try site.expect(point: 2)
+        #expect(try site.record()?.trouble == nil)
     }
 
     @Test func `inside a point whose archive is lost, only an accepted loss promotes`() throws {

@@ -70,6 +70,13 @@ final class SamplePrimary {
         history.append(contents)
     }
 
+    /// Puts a copy of the files back, and adds the first point of an adoption.
+    func adopt(_ copy: [String: ByteBuffer]) throws {
+        archive.goBack(to: copy)
+        history.removeLast(history.count - 1 - archive.manifests.count)
+        try addPoint(breaking: rows.keys.sorted())
+    }
+
     /// Adds a point with new bases, and deletes all earlier ones.
     func retireAll() throws {
         try addPoint(withBases: true)

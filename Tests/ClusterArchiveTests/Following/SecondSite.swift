@@ -2,6 +2,7 @@ import Backup
 import Causality
 import GroupSnapshots
 import IdealComponents
+import Ring
 import RowGroups
 import StateMachines
 import TableItems
@@ -57,9 +58,9 @@ final class SecondSite {
     var works: [ApplyRequest.Work] = []
     private var tokens: [String: String] = [:]
 
-    init(seed: UInt64 = 1) throws {
+    init(seed: UInt64 = 1, capabilities: Capabilities = .own) throws {
         primary = try SamplePrimary(seed: seed)
-        cluster = try IdealStandby()
+        cluster = try IdealStandby(version: capabilities.announcement(by: "0.6.0"))
     }
 
     var scheduler: IdealScheduler { primary.archive.scheduler }
@@ -84,10 +85,12 @@ final class SecondSite {
         process.isDead = true
     }
 
-    func promote(readsArchive: Bool = true, cipher: (any Cipher)? = nil, acceptsLoss: Bool = false) throws
+    func promote(
+        at place: MemoryBucket? = nil, readsArchive: Bool = true, cipher: (any Cipher)? = nil, acceptsLoss: Bool = false
+    ) throws
         -> Promotion.Outcome
     {
-        let bucket = primary.archive.bucket
+        let bucket = place ?? primary.archive.bucket
         let source = PromotionSource(cipher: cipher, scratch: primary.archive.scratch, isRequired: false) { _ in
             .success(bucket)
         }

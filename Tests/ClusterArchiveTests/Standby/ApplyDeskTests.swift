@@ -1,6 +1,5 @@
 import Backup
 import Causality
-import ClusterArchive
 import Coordinator
 import GroupSnapshots
 import IdealComponents
@@ -14,6 +13,7 @@ import TableEngine
 import TableItems
 import Testing
 
+@testable import ClusterArchive
 @testable import DynamoProtocol
 
 @Suite struct ApplyDeskTests {
@@ -224,7 +224,7 @@ import Testing
     }
 
     /// Later releases have to read these.
-    @Test func `a record has these bytes`() {
+    @Test func `a record has these bytes`() throws {
         var record = StandbyRecord(archive: 7, place: "a")
         record.begin(.init(number: 2, time: 3))
         record.finish()
@@ -232,5 +232,15 @@ import Testing
         func word(_ last: UInt8) -> [UInt8] { [0, 0, 0, 0, 0, 0, 0, last] }
         let fields: [[UInt8]] = [[1], word(7), [1, 97], [1, 2], word(3), [0], word(3), word(4), [0, 0]]
         #expect(record.packed == ByteBuffer(bytes: fields.joined()))
+        var point = StandbyPoint(number: 1, time: 5)
+        point.details = StandbyPoint.Details(rank: 3, checksum: 6, interval: 10)
+        record.begin(point)
+        record.trouble = "b"
+        let second: [[UInt8]] = [
+            [2], word(7), [1, 97], [1, 2], word(3), [1, 1], word(5), word(3), word(4), [0, 0],
+            [19, 2], [2, 0, 0], [3, 1], word(6), [1, 10], [1, 1, 98],
+        ]
+        #expect(record.packed == ByteBuffer(bytes: second.joined()))
+        #expect(try StandbyRecord(packed: record.packed) == record)
     }
 }

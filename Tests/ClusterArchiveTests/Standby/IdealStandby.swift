@@ -17,6 +17,7 @@ import Testing
 
 /// A cluster of one node with one database, whose parts answer at once.
 final class IdealStandby: ApplyPort {
+    var valueByteLimit = 1 << 20
     let tables: IdealTables
     let databases: [ByteBuffer] = [DatabaseStep.groups[0]]
     let pendingMerges: PendingMerges = PendingMerges()

@@ -46,6 +46,17 @@ import Testing
         client.expect(toTime, "'SourceTableName':'absent','TargetTableName':'none'", has: "SourceTableNotFound")
     }
 
+    @Test func `the latest restorable time gives its point, also without its milliseconds`() throws {
+        cluster.scheduler.run(for: .milliseconds(1200))
+        try cluster.set("3", to: "last", in: "orders")
+        _ = client.backUp()
+        let recovery = "'PointInTimeRecoverySpecification':{'PointInTimeRecoveryEnabled':true}"
+        let reply = client.expect("UpdateContinuousBackups", recovery, has: "LatestRestorableDateTime")
+        let time = BackupClient.value(of: "LatestRestorableDateTime", in: reply).prefix { $0 != "." }
+        try cluster.set("3", to: nil, in: "orders")
+        client.expect(toTime, names + ",'RestoreDateTime':\(time)", has: "'ItemCount':4")
+    }
+
     @Test func `a time in a long outage of the archive is refused`() throws {
         cluster.stop()
         try cluster.set("3", to: "unseen", in: "orders")

@@ -92,7 +92,7 @@ final class Folder: Sendable {
         }
         if seen.withLock({ $0.contains(directory) }) {
             throw ArchiveFailure(
-                .inaccessible, "the folder \(directory.path) has vanished: mount it again, or put it back")
+                .absent, "the folder \(directory.path) has vanished: mount it again, or put it back")
         }
         guard directory == root else { return false }
         guard mayCreate else { throw StorageFailure.notFound(root.path) }

@@ -35,9 +35,12 @@ struct FolderStore: FileStore {
         do {
             return try await thread.perform { try work(folder) }
         } catch StorageFailure.full {
-            throw ArchiveFailure(.unavailable, "the disk of \(folder.root.path) is full")
+            throw ArchiveFailure(
+                .unavailable,
+                "the disk of \(folder.root.path) is full: free some MiB there or enlarge it, and shorten --archive-keep"
+            )
         } catch StorageFailure.notFound(let path) {
-            throw ArchiveFailure(.inaccessible, "\(path) does not exist: check the path, and that its disk is mounted")
+            throw ArchiveFailure(.absent, "\(path) does not exist: check the path, and that its disk is mounted")
         } catch StorageFailure.inputOutput(let code, let sentence) {
             throw ArchiveFailure(Self.lasting.contains(code) ? .inaccessible : .unavailable, sentence)
         }

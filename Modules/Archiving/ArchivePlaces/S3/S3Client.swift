@@ -17,6 +17,9 @@ final class S3Client: Sendable {
     /// The most bytes of a listing or an error.
     private static let documentLimit: Int = 8 << 20
 
+    /// The limit for a call that advances. A silent server fails it much earlier.
+    static let timeout: Duration = .seconds(900)
+
     let location: S3Location
     let endpoint: S3Endpoint
     private let credentials: S3Credentials
@@ -30,7 +33,7 @@ final class S3Client: Sendable {
         configuration.tlsConfiguration = try Self.tls(environment: environment)
         configuration.redirectConfiguration = .disallow
         configuration.httpVersion = .http1Only
-        configuration.timeout = .init(connect: .seconds(10), read: .seconds(30), write: .seconds(30))
+        configuration.timeout = .init(connect: .seconds(10), read: .seconds(60), write: .seconds(60))
         // A request would otherwise wait for a free connection, and that counts as connecting.
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = 32
         configuration.connectionPool.retryConnectionEstablishment = false
@@ -60,9 +63,11 @@ final class S3Client: Sendable {
         var message = HTTPClientRequest(url: request.url(at: endpoint))
         message.method = request.method
         message.headers = request.signedHeaders(for: endpoint, by: keys, at: time(nil))
-        if request.body.readableBytes > 0 { message.body = .bytes(request.body) }
+        if request.body.readableBytes > 0 {
+            message.body = .stream(BodyPieces(rest: request.body), length: .known(Int64(request.body.readableBytes)))
+        }
         do {
-            let response = try await http.execute(message, timeout: TimeAmount(PlaceBucket.timeout))
+            let response = try await http.execute(message, timeout: TimeAmount(Self.timeout))
             let isFile = request.method == .GET && request.key != nil && response.status.code < 300
             let body = try await response.body.collect(upTo: isFile ? FileRules.byteLimit : Self.documentLimit)
             return S3Reply(status: response.status.code, headers: response.headers, body: body)
@@ -97,10 +102,22 @@ final class S3Client: Sendable {
                 }
             var configuration = anchors.clientConfiguration
             configuration.minimumTLSVersion = .tlsv12
+            configuration.verifySignatureAlgorithms = TLSConfiguration.acceptedSignatures
             return configuration
         } catch {
             throw ArchiveFailure(.invalid, bundle == nil ? error.description : "AWS_CA_BUNDLE: \(error)")
         }
+    }
+}
+
+/// A body in pieces. The client would begin to wait for the answer as soon as it had queued a whole one.
+private struct BodyPieces: AsyncSequence, AsyncIteratorProtocol, Sendable {
+    var rest: ByteBuffer
+
+    func makeAsyncIterator() -> BodyPieces { self }
+
+    mutating func next() -> ByteBuffer? {
+        rest.readableBytes == 0 ? nil : rest.readSlice(length: Swift.min(rest.readableBytes, 64 << 10))
     }
 }
 #endif

@@ -83,8 +83,9 @@ private struct Profile: Sendable {
             }
         }
         guard let keys = S3Keys(settings) else {
+            let process = settings["CREDENTIAL_PROCESS"] == nil ? "" : ", and its credential_process is not run"
             throw ArchiveFailure(
-                withoutKeys: "\(path) lacks a valid aws_access_key_id and aws_secret_access_key in [\(name)]")
+                withoutKeys: "\(path) lacks a valid aws_access_key_id and aws_secret_access_key in [\(name)]\(process)")
         }
         return keys
     }

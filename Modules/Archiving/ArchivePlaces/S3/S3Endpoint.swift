@@ -22,7 +22,8 @@ extension S3Endpoint {
         self.region = region
         let variable = environment.setting("AWS_ENDPOINT_URL_S3") == nil ? "AWS_ENDPOINT_URL" : "AWS_ENDPOINT_URL_S3"
         guard let custom = environment.setting(variable) else {
-            let service = "s3.\(region).amazonaws.com\(region.hasPrefix("cn-") ? ".cn" : "")"
+            let service =
+                "s3.\(region).amazonaws.\(region.hasPrefix("cn-") ? "com.cn" : region.hasPrefix("eusc-") ? "eu" : "com")"
             // The certificate of AWS does not cover a bucket with dots.
             let isLabel = FileRules.isPlain(bucket)
             scheme = "https"
@@ -39,8 +40,9 @@ extension S3Endpoint {
                 .invalid, "\(variable) must be a URL such as https://s3.example.com:9000, without a login or a query")
         }
         self.scheme = scheme
-        host = port == usualPort ? name : "\(name):\(port)"
-        path = url.path.split(separator: "/").map { "/\($0)" }.joined() + "/\(bucket)"
+        let isVirtual = environment.setting("AWS_S3_ADDRESSING_STYLE") == "virtual"
+        host = (isVirtual ? "\(bucket)." : "") + (port == usualPort ? name : "\(name):\(port)")
+        path = url.path.split(separator: "/").map { "/\($0)" }.joined() + (isVirtual ? "" : "/\(bucket)")
     }
 
     /// Returns whether a text can be a region, or the code of an error.

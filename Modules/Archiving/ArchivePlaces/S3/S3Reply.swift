@@ -26,7 +26,7 @@ struct S3Reply: Sendable {
         let answer = code.map { "\(status) \($0)" } ?? "\(status)"
         let advice = isTransient ? "Try again later" : advice(inRegion: endpoint.region)
         return ArchiveFailure(
-            isTransient ? .unavailable : .inaccessible,
+            isTransient ? .unavailable : code == "NoSuchBucket" ? .absent : .inaccessible,
             "cannot \(attempt): \(endpoint.origin) answers \(answer). \(advice)")
     }
 
@@ -45,8 +45,11 @@ struct S3Reply: Sendable {
         case (_, "ExpiredToken"), (_, "InvalidToken"): "Renew the session token"
         case (_, "RequestTimeTooSkewed"): "Correct the clock of this host"
         case (_, "InvalidObjectState"): "Bring the archive's files back from cold storage"
+        case (_, "SecondLevelDomainForbidden"), (_, "PathStyleDomainForbidden"):
+            "The service needs the bucket in the host: set AWS_S3_ADDRESSING_STYLE=virtual"
         case (401, _), (403, _):
-            "The keys need s3:ListBucket and s3:GetObject, and those of a node also s3:PutObject and s3:DeleteObject"
+            "The keys need s3:ListBucket and s3:GetObject, and those of a node also s3:PutObject and s3:DeleteObject. "
+                + "A lock on the bucket has to be shorter than --archive-keep"
         default: "Check AWS_REGION, and that the server offers the API of S3"
         }
     }

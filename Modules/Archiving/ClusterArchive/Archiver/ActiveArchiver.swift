@@ -63,7 +63,9 @@ final class ActiveArchiver {
             return open(then: next)
         }
         housekeeper?.tend(chain)
-        if isFailing, let start = housekeeper?.windowStart, chain.hasPoints(before: start) {
+        if let audited = housekeeper?.losses.applyFindings(to: chain) {
+            save(afterAudit: audited, of: chain, then: next)
+        } else if isFailing, let start = housekeeper?.windowStart, chain.hasPoints(before: start) {
             // The place may be full, and have room for a point only after old files have gone.
             save(chain, then: next)
         } else if rows[.backupsVersion] != ordersVersion {
@@ -71,6 +73,7 @@ final class ActiveArchiver {
         } else if rows[.pointOrder] != rows[.pointAnswer] {
             // Readers learn of a confirmation only from a note.
             timetable.note = context.now
+            if PlantedBug.orderIsAnsweredAtOnce.isPlanted { return publisher.answer(rows[.pointOrder], then: next) }
             beginPoint(
                 after: chain, then: unlessFailed(next) { _ in self.publisher.answer(rows[.pointOrder], then: next) })
         } else if timetable.point <= context.now {
@@ -113,6 +116,11 @@ final class ActiveArchiver {
         if plan.isNew { stop() }
         var first = plan.chain
         housekeeper?.record(in: &first.checkpoint)
+        do throws(ArchiveFailure) {
+            if isFailing { try first.renewNote() }
+        } catch {
+            return next(.failure(error))
+        }
         let restored: ArchiveCompletion<Void> = unlessFailed(next) { [self, first] _ in
             chain = first
             timetable.survey = context.now.advanced(by: context.limits.surveyInterval)
@@ -122,7 +130,7 @@ final class ActiveArchiver {
         let committed: ArchiveCompletion<Void> = unlessFailed(next) { [self, first] _ in
             housekeeper = housekeeper ?? Housekeeper(of: first, in: context)
             housekeeper?.discard(plan.leftovers)
-            publisher.putBack(first, testsBucket: isFailing, then: restored)
+            publisher.putBack(first, then: restored)
         }
         publisher.commit(first, with: plan.write, then: committed)
     }
@@ -189,6 +197,20 @@ final class ActiveArchiver {
         if isUrgent || hasNote { return publisher.publish(following, after: earlier, then: next) }
         guard following.checkpoint.heldUntil != earlier?.checkpoint.heldUntil else { return next(.success(())) }
         publisher.confirm(until: following.checkpoint.heldUntil, then: next)
+    }
+
+    private func save(
+        afterAudit audited: ArchiveChain, of earlier: ArchiveChain, then next: @escaping ArchiveCompletion<Void>
+    ) {
+        let breaks =
+            audited.checkpoint.origin != earlier.checkpoint.origin
+            || audited.checkpoint.whole != earlier.checkpoint.whole
+        if breaks { timetable.point = context.now }
+        let saved: ArchiveCompletion<Void> = unlessFailed(next) { [self] _ in
+            if breaks, let old = earlier.checkpoint.origin.pins { context.snapshots.release(old, keeping: nil) {} }
+            if isFailing { next(.success(())) } else { publisher.report(trouble) { next(.success(())) } }
+        }
+        save(audited, isUrgent: breaks, then: saved)
     }
 
     // MARK: - Long intervals

@@ -1,3 +1,5 @@
+import StateMachines
+
 extension ArchiveFailure {
     private static let adoption: String = "toystore repair --adopt-archive PLACE"
 
@@ -24,6 +26,21 @@ extension ArchiveFailure {
 
     static let remnants: ArchiveFailure = ArchiveFailure(
         .foreign, "the place has files of an archive without its label: put the label back, or use an empty place")
+
+    static func lostFiles(_ span: LostSpan) -> ArchiveFailure {
+        let times = [span.first, span.last].map { Timestamp(milliseconds: $0).rfc3339 }
+        return ArchiveFailure(
+            .damaged,
+            "the place has lost files, so the points from \(times[0]) to \(times[1]) cannot be restored: put them back, "
+                + "and make sure that no lifecycle rule or cleaner removes any. New points do without them")
+    }
+
+    static func lostBackups(_ count: Int) -> ArchiveFailure {
+        ArchiveFailure(
+            .damaged,
+            "the place has lost files of \(count == 1 ? "a named backup" : "\(count) named backups"), as toystore archive PLACE --verify shows: "
+                + "put them back, or call DeleteBackup")
+    }
 
     static func unusableLogbook(_ reason: String) -> ArchiveFailure {
         ArchiveFailure(.unavailable, "the archive's logbook is not available: \(reason)")

@@ -34,12 +34,15 @@ final class ArchiverContext {
     let bucket: RetryingBucket
     let logbook: Logbook
     let snapshots: SnapshotSource
+    /// The longest retention of any member; `nil` while that is not known.
+    var retention: Duration?
 
     init(_ settings: ArchiverSettings, node: any ArchiverPort, place: any Bucket, scheduler: any Scheduler) {
         self.settings = settings
         self.scheduler = scheduler
         self.node = node
         self.place = place
+        retention = settings.retention
         bucket = RetryingBucket(place, scheduler: scheduler, limits: settings.limits.files)
         logbook = Logbook(groups: node, scheduler: scheduler)
         snapshots = SnapshotSource(

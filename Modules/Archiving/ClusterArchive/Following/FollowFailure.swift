@@ -9,6 +9,14 @@ package enum FollowFailure: Error, Equatable, Sendable, CustomStringConvertible 
     static let otherArchive: FollowFailure = .archive(
         ArchiveFailure(.foreign, "the cluster is the standby of another archive than the one at this place"))
 
+    static let valueTooLarge: FollowFailure = .refusal(
+        "a value is too large for the standby: give its nodes the primary's --max-value-size")
+    static let archiveIsBehind: FollowFailure = .archive(
+        ArchiveFailure(
+            .absent,
+            "the archive has neither the standby's point nor a later one, so its place has gone back: "
+                + "see the primary's status"))
+
     static func refusal(_ reason: String) -> FollowFailure { .cluster(ApplyFailure(.refused, reason)) }
 
     package var description: String {
@@ -23,7 +31,8 @@ package enum FollowFailure: Error, Equatable, Sendable, CustomStringConvertible 
 
     /// Whether files are damaged, missing or retired.
     var isLossOfFiles: Bool { archiveKind == .damaged || archiveKind == .outsideWindow }
-    var isOutageOfArchive: Bool { archiveKind == .unavailable || archiveKind == .inaccessible }
+    /// Whether the archive is gone or silent. A place that answers with a refusal still has it.
+    var isOutageOfArchive: Bool { archiveKind == .unavailable || archiveKind == .absent }
 }
 
 extension Result where Failure == ArchiveFailure {

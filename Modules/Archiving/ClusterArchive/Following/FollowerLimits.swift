@@ -7,7 +7,7 @@ package struct FollowerLimits: Sendable {
     package var listedKeys: Int = 1000
     /// How often a merge is repeated for a member that serves another follower.
     package var busyRetries: Int = 10
-    /// The pause between two looks at the archive. It doubles with each failure in a row.
+    /// The shortest pause between two looks at the archive. It doubles with each failure in a row.
     package var pause: Duration = .seconds(1)
     /// The longest pause during an outage, and after any other failure, whose repetition may read much in vain.
     package var outagePause: Duration = .seconds(8)

@@ -21,6 +21,21 @@ final class KeyCopy {
     /// Whether a point may have been given up, whose keys a single member can have.
     private var needsAllMembers: Bool { part.plan.origin == nil }
 
+    /// Reads all rows of the plain keys, and gives the size of the largest value.
+    static func largestValue(in reader: PartReader, atLeast known: Int = 0, then next: @escaping ArchiveCompletion<Int>)
+    {
+        let read: ArchiveCompletion<[ChangedRow]> = unlessFailed(next) { rows in
+            guard !rows.isEmpty else { return next(.success(known)) }
+            var largest = known
+            for case var bytes? in rows.map(\.value) where bytes.readableBytes > largest {
+                let siblings: [Sibling] = (try? Object(decoding: &bytes))?.siblings ?? []
+                for case .value(let value, _) in siblings.map(\.content) { largest = max(largest, value.readableBytes) }
+            }
+            largestValue(in: reader, atLeast: largest, then: next)
+        }
+        reader.read(then: read)
+    }
+
     func run(then next: @escaping FollowCompletion<Void>) {
         guard part.isLoad, !PlantedBug.reloadKeepsAbsentKeys.isPlanted else {
             return part.forEachBatch(then: next) { self.store($0, then: $1) }

@@ -43,9 +43,7 @@ final class KeyDelivery {
             link.scheduler.after(pause) { self.link.describe(then: described) }
         case .done:
             resting = session
-            guard let key = session.tally.tooLarge.first else { return next(.success(())) }
-            let reason = "the key \(String(buffer: key).debugDescription) is too large for the standby"
-            next(.failure(.refusal("\(reason): give its nodes the primary's --max-value-size")))
+            next(session.tally.tooLarge.isEmpty ? .success(()) : .failure(.valueTooLarge))
         case .lackQuorum(let failing, _):
             let causes = failing.map { "\(session.cluster.name(of: $0.key)): \($0.value)" }.sorted()
             let reason = "some keys lack a majority of their replicas (\(causes.joined(separator: "; ")))"

@@ -92,7 +92,7 @@ struct PartCopy {
     }
 
     private func loadTable(then next: @escaping FollowCompletion<Void>) {
-        let source = label.source(of: reader.part.id, at: plan.target.point.number)
+        let source = label.source(of: reader.part.id, at: plan.target)
         link.ask(.follow(.draft(.findSource(table: reader.part.name)), pass: pass), for: \.asSource) { result in
             guard let installed = result.value(else: next), let table = definition.value(else: next) else { return }
             guard installed != source else { return next(.success(())) }

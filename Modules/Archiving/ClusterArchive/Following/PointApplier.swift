@@ -3,8 +3,6 @@ import Ring
 
 /// Moves a standby towards the latest whole point of its archive, by one swap of its record at a time.
 final class PointApplier {
-    private typealias Point = StandbyRecord.Point
-
     let archive: ArchiveReader
     /// The prepared point. It outlasts an outage, so that its changes are fetched once.
     private(set) var copy: PointCopy?
@@ -27,15 +25,14 @@ final class PointApplier {
             if case .failure(let failure) = result, failure.clusterKind == .overtaken { return next(.success(true)) }
             next(result.map { true })
         }
-        if let copy, copy.canGoOn, copy.plan.target.point.number == record.applying?.number,
-            copy.plan.origin?.point.number == record.reached?.number
-        {
-            return finish(copy, in: record, then: stepped)
-        }
+        if let copy, copy.canGoOn, copy.plan.isBegun(in: record) { return finish(copy, in: record, then: stepped) }
         close()
         let refreshed = onSuccess(else: next) { [self] in
             if let point = record.applying { return resume(point, in: record, then: stepped) }
             if let point = goals(of: record).first { return begin(point, in: record, anew: false, then: stepped) }
+            if let reached = record.reached, archive.index.latestWhole.map(reached.hasName) != true {
+                return next(.failure(.archiveIsBehind))
+            }
             guard holdsUntil(of: record) > record.holdsUntil else { return next(.success(false)) }
             link.update(record, then: stepped) { $0.holdsUntil = self.holdsUntil(of: $0) }
         }
@@ -44,7 +41,7 @@ final class PointApplier {
 
     /// Returns the last time at which the source is known to have had the state that a record has reached.
     func holdsUntil(of record: StandbyRecord) -> UInt64 {
-        guard let point = archive.index.latestWhole, point.number == record.reached?.number else {
+        guard let point = archive.index.latestWhole, record.reached?.hasName(point) == true else {
             return record.holdsUntil
         }
         return max(record.holdsUntil, archive.index.heldUntil(point))
@@ -58,32 +55,36 @@ final class PointApplier {
 
     /// Returns the latest whole point that is still open. Inside a point, any whole one is a gain, so the earliest
     /// follows, which later damage does not touch.
-    private func goals(of record: StandbyRecord) -> [Point] {
-        guard let latest = archive.index.latestWhole, record.canLoad(latest.number) else { return [] }
-        var goals = [latest]
-        if record.applying != nil {
-            goals += archive.index.points.lazy.filter { $0.isWhole && $0 != latest && record.canLoad($0.number) }
-                .prefix(1)
-        }
-        return goals.map { Point(number: $0.number, time: $0.time) }
+    private func goals(of record: StandbyRecord) -> [PointName] {
+        guard let latest = archive.index.latestWhole, record.canLoad(latest) else { return [] }
+        guard record.applying != nil else { return [latest] }
+        return [latest]
+            + archive.index.points.lazy.filter { $0.isWhole && $0 != latest && record.canLoad($0) }.prefix(1)
     }
 
     /// Checks that a point can be completed, and only then begins it, because that prevents a promotion.
     private func begin(
-        _ point: Point, in record: StandbyRecord, anew: Bool, then next: @escaping FollowCompletion<Void>
+        _ name: PointName, in record: StandbyRecord, anew: Bool, then next: @escaping FollowCompletion<Void>
     ) {
         let origin = anew ? nil : record.reached
         let failed = origin == nil ? next : startingAnew(afterLossIn: record, else: next)
-        let ready = onSuccess(else: next) { self.link.update(record, then: next) { $0.begin(point, anew: anew) } }
-        let checked = onSuccess(else: failed) {
-            guard origin == nil else { return ready(.success(())) }
-            self.link.askEachMember(.readRole, for: { $0.confirming(.standby) }, then: ready)
+        let wanted =
+            record.applying.flatMap { $0.hasName(name) ? $0 : nil }
+            ?? StandbyPoint(number: name.number, time: name.time)
+        prepare(wanted, after: origin, in: record, else: failed) { [link] copy in
+            let ready = onSuccess(else: next) {
+                link.update(record, then: next) { $0.begin(copy.plan.point, anew: anew) }
+            }
+            let checked = onSuccess(else: failed) {
+                guard origin == nil else { return ready(.success(())) }
+                link.askEachMember(.readRole, for: { $0.confirming(.standby) }, then: ready)
+            }
+            copy.check(then: checked)
         }
-        prepare(point, after: origin, else: failed) { $0.check(then: checked) }
     }
 
-    private func resume(_ point: Point, in record: StandbyRecord, then next: @escaping FollowCompletion<Void>) {
-        prepare(point, after: record.reached, else: startingAnew(afterLossIn: record, else: next)) {
+    private func resume(_ point: StandbyPoint, in record: StandbyRecord, then next: @escaping FollowCompletion<Void>) {
+        prepare(point, after: record.reached, in: record, else: startingAnew(afterLossIn: record, else: next)) {
             self.finish($0, in: record, then: next)
         }
     }
@@ -118,7 +119,8 @@ final class PointApplier {
     }
 
     private func prepare(
-        _ point: Point, after origin: Point?, else fail: @escaping FollowCompletion<Void>,
+        _ point: StandbyPoint, after origin: StandbyPoint?, in record: StandbyRecord,
+        else fail: @escaping FollowCompletion<Void>,
         then next: @escaping (PointCopy) -> Void
     ) {
         let planned: (PointPlan) -> Void = { [self] plan in
@@ -130,18 +132,20 @@ final class PointApplier {
             new.prepare(lost: lost, then: prepared)
         }
         manifest(of: point, else: fail) { target in
-            guard let origin else { return planned(PointPlan(target: target, origin: nil)) }
-            self.manifest(of: origin, else: fail) { planned(PointPlan(target: target, origin: $0)) }
+            let placed = record.point(for: target)
+            guard let origin else { return planned(PointPlan(target: target, point: placed, origin: nil)) }
+            self.manifest(of: origin, else: fail) { planned(PointPlan(target: target, point: placed, origin: $0)) }
         }
     }
 
     private func manifest(
-        of point: Point, else fail: @escaping FollowCompletion<Void>, then next: @escaping (PointManifest) -> Void
+        of point: StandbyPoint, else fail: @escaping FollowCompletion<Void>,
+        then next: @escaping (PointManifest) -> Void
     ) {
-        if let applied, applied.point.number == point.number { return next(applied) }
+        if let applied, point.describes(applied) { return next(applied) }
         archive.manifest(of: point.number) { result in
             guard let manifest = result.followed.value(else: fail) else { return }
-            if manifest.point.time == point.time { next(manifest) } else { fail(.failure(.otherArchive)) }
+            if point.describes(manifest) { next(manifest) } else { fail(.failure(.archive(.lostPoint(point.number)))) }
         }
     }
 }

@@ -12,7 +12,7 @@ final class PointCopy {
     init(_ plan: PointPlan, from archive: ArchiveReader, scratch: any Bucket, into link: StandbyLink) {
         self.plan = plan
         self.link = link
-        reader = PointReader(plan.target, in: archive, scratch: scratch)
+        reader = PointReader(plan.target, in: archive, scratch: scratch, after: plan.origin)
         label = archive.label
     }
 
@@ -29,14 +29,20 @@ final class PointCopy {
         }
     }
 
-    /// Reads the slices of the parts that are to be loaded.
+    /// Reads the slices of the parts that are to be loaded, and makes sure that the standby takes the plain values.
     func check(then next: @escaping FollowCompletion<Void>) {
         let parts = remaining
         let checked: FollowCompletion<Void> = { result in
             self.remaining = parts
             next(result)
         }
-        forEachPart(then: checked) { part, done in part.check { done($0.followed) } }
+        forEachPart(then: checked) { [link] part, done in
+            guard part.part.id == .keys else { return part.check { done($0.followed) } }
+            KeyCopy.largestValue(in: part) { result in
+                guard let size = result.followed.value(else: done) else { return }
+                if size == 0 { done(.success(())) } else { link.checkValue(ofSize: size, then: done) }
+            }
+        }
     }
 
     func run(then next: @escaping FollowCompletion<Void>) {

@@ -5,10 +5,15 @@ import TableItems
 /// What takes a standby from one whole point to a later one.
 struct PointPlan {
     let target: PointManifest
+    /// The target in the standby's record.
+    let point: StandbyPoint
     /// The point that the standby has, or `nil` if it may have anything.
     let origin: PointManifest?
 
-    var pass: Int { StandbyRecord.pass(at: target.point.number, loadsAll: origin == nil) }
+    var pass: Int { point.pass(loadsAll: origin == nil) }
+
+    /// Returns whether a record has begun this plan.
+    func isBegun(in record: StandbyRecord) -> Bool { record.pass == pass && record.applying?.describes(target) == true }
 
     /// The names of the tables that the standby has, if those are known.
     var presentTables: [String]? { origin.map(Self.tables) }

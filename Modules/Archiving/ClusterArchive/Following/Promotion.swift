@@ -1,4 +1,5 @@
 import Backup
+import Causality
 import GroupSnapshots
 import Ring
 import StateMachines
@@ -17,8 +18,8 @@ package final class Promotion {
     private let source: PromotionSource?
     private let acceptsLoss: Bool
     private var applier: PointApplier?
-    /// The latest whole point when the archive was opened. A primary that still runs must not delay the end.
-    private var goal: Int = .max
+    /// The time of the latest whole point when the archive was opened. A primary that still runs must not delay the end.
+    private var goal: UInt64 = .max
     private var setback: FollowFailure?
     private var graceEnd: Instant?
 
@@ -44,7 +45,7 @@ package final class Promotion {
         link.readRecord { [self] result in
             guard let stored = result.value(else: next) else { return }
             guard let record = stored else { return decideWithoutRecord(then: next) }
-            let isCurrent = record.applying == nil && record.reached?.number ?? 0 >= goal
+            let isCurrent = record.applying == nil && record.reached?.time ?? 0 >= goal
             if isCurrent { setback = nil }
             guard !record.isPromoted else { return admitClients(to: record, then: next) }
             guard let source, record.hasFirstCopy, !isCurrent, setback == nil else { return decide(record, then: next) }
@@ -78,8 +79,9 @@ package final class Promotion {
 
     private func decide(_ record: StandbyRecord, then next: @escaping FollowCompletion<Outcome>) {
         let objection = refusal(of: record)
-        // A running follower may yet do what this promotion cannot.
-        if record.hasFirstCopy, objection != nil || record.incompleteness != nil {
+        // A running follower may yet do what this promotion cannot, because its host may see the place.
+        let isHeard = record.heardAt + 2 * link.limits.heartbeat.wholeMilliseconds > link.scheduler.time.wall
+        if record.hasFirstCopy, objection != nil || record.incompleteness != nil || setback != nil && isHeard {
             let end = graceEnd ?? link.scheduler.now.advanced(by: link.limits.grace)
             graceEnd = end
             guard link.scheduler.now >= end else {

@@ -4,8 +4,8 @@ import GroupSnapshots
 package struct PromotionSource {
     /// Returns the bucket for the place that the standby's record names.
     package typealias Locate = (String) -> Result<any Bucket, ArchiveFailure>
-    /// Gets the archive, and the number of its latest whole point if that is known.
-    typealias Opened = (Result<ArchiveReader, FollowFailure>, Int?) -> Void
+    /// Gets the archive, and the time of its latest whole point if that is known.
+    typealias Opened = (Result<ArchiveReader, FollowFailure>, UInt64?) -> Void
 
     let scratch: any Bucket
     /// Whether the promotion is refused even if the archive is gone.
@@ -43,11 +43,11 @@ package struct PromotionSource {
         ArchiveReader.open(place, cipher: cipher, scheduler: link.scheduler, limits: link.limits.files) { opened in
             switch opened {
             case .success(let archive):
-                next(.success(archive), archive.index.latestWhole?.number)
+                next(.success(archive), archive.index.latestWhole?.time)
             case .failure(let failure) where failure.kind == .wrongKey:
                 // The names are not sealed, and show whether the key is needed at all.
                 place.names(in: ArchiveNames.points, parse: PointName.init(fileName:)) { listed in
-                    next(opened.followed, (try? listed.get())?.last(where: \.isWhole)?.number)
+                    next(opened.followed, (try? listed.get())?.last(where: \.isWhole)?.time)
                 }
             case .failure:
                 next(opened.followed, nil)

@@ -1,5 +1,6 @@
 import Causality
 import GroupSnapshots
+import PlantedBugs
 
 /// Makes an empty cluster a standby, and applies an archive's points until the promotion. It can be killed at any time.
 package final class StandbyFollower {
@@ -32,6 +33,8 @@ package final class StandbyFollower {
     private var known: Status = Status()
     private var progressAtTrouble: Progress?
     private var pause: Duration = .zero
+    /// The heartbeats in a row at which it had trouble.
+    private var troubledBeats: Int = 0
 
     /// Creates a follower. It stores `place` in the cluster, where a promotion finds it.
     package init(of archive: ArchiveReader, at place: String, scratch: any Bucket, into link: StandbyLink) {
@@ -89,16 +92,23 @@ package final class StandbyFollower {
             case .success(let wasBusy):
                 known.trouble = nil
                 pause = .zero
-                link.scheduler.after(wasBusy ? .zero : link.limits.pause) { self.review() }
+                link.scheduler.after(wasBusy ? .zero : idlePause(after: record)) { self.review() }
             case .failure(let failure):
                 retry(after: failure)
             }
         }
     }
 
+    /// S3 bills each listing, so it looks only a few times for each point.
+    private func idlePause(after record: StandbyRecord) -> Duration {
+        let quarter: Duration = .milliseconds(record.reached?.details.interval ?? 0) / 4
+        return max(link.limits.pause, min(quarter, link.limits.grace / 2))
+    }
+
     private func retry(after failure: FollowFailure) {
         let limits = link.limits
-        let isOutage = failure.isOutageOfArchive || failure.clusterKind == .unavailable
+        let isOutage =
+            failure.isOutageOfArchive || failure.archiveKind == .inaccessible || failure.clusterKind == .unavailable
         known.trouble = failure
         progressAtTrouble = progress
         pause = min(max(pause * 2, limits.pause), isOutage ? limits.outagePause : limits.failurePause)
@@ -114,7 +124,7 @@ package final class StandbyFollower {
         applier.close()
     }
 
-    /// Tells the cluster that a follower runs, and notices a promotion, also during a long load or pause.
+    /// Tells the cluster that a follower runs and what keeps failing, and notices a promotion, also during a long load or pause.
     private func beat() {
         guard known.refusal == nil else { return }
         let again: FollowCompletion<Void> = { [link] _ in link.scheduler.after(link.limits.heartbeat) { self.beat() } }
@@ -126,7 +136,12 @@ package final class StandbyFollower {
                 known.record = record
                 return
             }
+            let failure: FollowFailure? = status.trouble
+            troubledBeats = failure == nil || PlantedBug.followerHidesTrouble.isPlanted ? 0 : troubledBeats + 1
+            let text: String? = failure.map { String($0.description.unicodeScalars.prefix(StandbyRecord.troubleLimit)) }
+            let trouble: String? = troubledBeats > 1 ? text : nil
             link.update(record, then: again) { [place, time = link.scheduler.time.wall] record in
+                record.trouble = trouble
                 record.place = place
                 record.heardAt = time
             }

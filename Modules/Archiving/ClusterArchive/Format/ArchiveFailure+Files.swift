@@ -26,6 +26,10 @@ extension ArchiveFailure {
                 + "copies of a cluster had written to it: move the manifests of one away, or choose an earlier point")
     }
 
+    static func lostPoint(_ number: Int) -> ArchiveFailure {
+        ArchiveFailure(.damaged, "the archive's place has gone back, and has another point \(number) than before")
+    }
+
     static func brokenBase(of title: String) -> ArchiveFailure {
         ArchiveFailure(.damaged, "the archive's copy of \(title) lacks rows or is out of order: please report this bug")
     }
@@ -42,7 +46,7 @@ extension ArchiveFailure {
         if ArchiveNames.serial(ofNote: name) != nil {
             text += ", or move it away to read the points without it"
         } else if ArchiveNames.number(in: name) != nil {
-            text += ", or choose a point that does not need it"
+            text += ", or choose another time: toystore archive PLACE --verify names the last one before the loss"
         }
         return ArchiveFailure(.damaged, text)
     }

@@ -15,6 +15,10 @@ package struct ArchiveNote: ArchiveRecord {
     package var backups: [NamedBackup] = []
     /// The gaps between the whole points of the window, in order.
     package var gaps: [WindowGap] = []
+    /// The points that the archiver has found to lack files, in order.
+    package var losses: [LostSpan] = []
+    /// The last tables that were deleted or replaced within the window.
+    package var deletedTables: [DeletedTable] = []
 
     package init(serial: Int, newest: PointName, heldUntil: UInt64) {
         self.serial = serial
@@ -33,6 +37,7 @@ package struct ArchiveNote: ArchiveRecord {
         firstKeptPoint = try fields.unpack()
         backups = try fields.unpack()
         gaps = try fields.unpack()
+        if fields.readInteger(as: UInt8.self) == 1 { (losses, deletedTables) = try (fields.unpack(), fields.unpack()) }
         let last = newest.number
         guard 1 <= firstKeptPoint, firstKeptPoint <= oldestPoint, oldestPoint <= last,
             backups.allSatisfy({ $0.point <= last })
@@ -41,6 +46,7 @@ package struct ArchiveNote: ArchiveRecord {
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(serial, newest, heldUntil, oldestPoint, firstKeptPoint, backups, gaps)
+        if !losses.isEmpty || !deletedTables.isEmpty { fields.pack(true, losses, deletedTables) }
     }
 
     /// Returns the note's file. Throws rather than make one that readers would refuse.

@@ -11,12 +11,17 @@ package struct LogbookReport: Equatable, Sendable {
     /// Whether an operator's order still waits for the archiver.
     package let hasOrder: Bool
     let candidates: [ArchiverCandidate]
+    /// The number of the last order of a point, and that of the last one which was answered.
+    private(set) var orderedPoint: Int = 0
+    private(set) var answeredPoint: Int = 0
 
     init(_ rows: LogbookRows) throws(ArchiveFailure) {
         status = try rows.records(.status, as: ArchiveStatus.self).first
         problem = try rows.records(.problem, as: String.self).first
         hasOrder = rows[.baseOrder] != nil || rows[.adoptionOrder] != nil
         candidates = try rows.records(.candidate, as: ArchiverCandidate.self)
+        orderedPoint = try rows.records(.pointOrder, as: Int.self).first ?? 0
+        answeredPoint = try rows.records(.pointAnswer, as: Int.self).first ?? 0
     }
 
     /// Returns whether a member had `--archive` at its last start. The logbook outlasts the setting.
@@ -27,7 +32,7 @@ package struct LogbookReport: Equatable, Sendable {
         Set(candidates(among: members).map(\.place)).sorted()
     }
 
-    private func candidates(among members: [Member]) -> [ArchiverCandidate] {
+    func candidates(among members: [Member]) -> [ArchiverCandidate] {
         candidates.filter { candidate in members.contains { $0.id == candidate.node && $0.bootID == candidate.bootID } }
     }
 }
@@ -38,9 +43,12 @@ extension LogbookReport: ArchiveRecord {
         problem = try String?(decoding: &fields)
         hasOrder = try fields.unpack()
         candidates = try fields.unpack()
+        if fields.readableBytes > 0 { (orderedPoint, answeredPoint) = try (fields.unpack(), fields.unpack()) }
     }
 
-    package func encode(fields: inout ByteBuffer) { fields.pack(status, problem, hasOrder, candidates) }
+    package func encode(fields: inout ByteBuffer) {
+        fields.pack(status, problem, hasOrder, candidates, orderedPoint, answeredPoint)
+    }
 }
 
 /// What the archiver has last put into the bucket. Times are milliseconds since 1970.
@@ -63,6 +71,13 @@ package struct ArchiveStatus: ArchiveRecord {
     /// About the size of the manifests and the data files.
     package internal(set) var storedBytes: Int = 0
     package internal(set) var gapCount: Int = 0
+    /// About how much of the window the points cover that lack files.
+    var lostTime: UInt64 = 0
+    /// The time between two points. Release 0.6 does not tell it.
+    var interval: UInt64 = 10_000
+
+    /// Whether everything can be restored at the newest point.
+    package var isWhole: Bool { whole != nil && whole?.last == nil }
 
     /// The times at which everything can be restored.
     package var window: ClosedRange<UInt64>? { window(of: whole) }
@@ -81,11 +96,13 @@ package struct ArchiveStatus: ArchiveRecord {
         copiedBytes = try fields.unpack()
         storedBytes = try fields.unpack()
         gapCount = try fields.unpack()
+        if fields.readableBytes > 0 { (lostTime, interval) = try (fields.unpack(), fields.unpack()) }
     }
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(place, archiver, newest, heldUntil, overdueAt, oldestTime, whole)
         fields.pack(unfinishedBases, copiedBytes, storedBytes, gapCount)
+        if lostTime > 0 || interval != Self().interval { fields.pack(lostTime, interval) }
     }
 
     func window(of span: RestorableSpan?) -> ClosedRange<UInt64>? {

@@ -2,20 +2,20 @@ import StateMachines
 import TableItems
 
 /// A table that later points lack. Without this, only a search of all manifests would find its last state.
-struct DeletedTable: Equatable, Sendable {
+package struct DeletedTable: Equatable, Sendable {
     static let countLimit: Int = 256
 
-    let name: String
+    package let name: String
     /// The time of the last point that has it.
-    let time: UInt64
+    package let time: UInt64
 }
 
 extension DeletedTable: Packable {
-    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(name: buffer.unpack(), time: buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(name, time) }
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(name, time) }
 }
 
 extension ArchiveCheckpoint {

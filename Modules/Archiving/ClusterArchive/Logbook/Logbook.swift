@@ -17,7 +17,7 @@ package struct Logbook {
     }
 
     package func report(then next: @escaping ArchiveCompletion<LogbookReport>) {
-        let tags: [LogbookTag] = [.status, .problem, .baseOrder, .adoptionOrder, .candidate]
+        let tags: [LogbookTag] = [.status, .problem, .baseOrder, .adoptionOrder, .pointOrder, .pointAnswer, .candidate]
         read(tags.map(\.range), then: next) { (rows) throws(ArchiveFailure) in try LogbookReport(rows) }
     }
 
@@ -41,6 +41,12 @@ package struct Logbook {
             write(order) { next($0.map { _ in number }) }
         }
         rows([.pointOrder], then: found)
+    }
+
+    /// Takes the next step of a wait.
+    package func report(for wait: PointWait, then next: @escaping ArchiveCompletion<LogbookReport>) {
+        guard wait.request == .orderPoint else { return report(then: next) }
+        orderPoint(then: unlessFailed(next) { _ in report(then: next) })
     }
 
     func hasPoint(for order: Int, then next: @escaping ArchiveCompletion<Bool>) {

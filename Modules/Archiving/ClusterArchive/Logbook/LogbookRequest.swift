@@ -6,6 +6,8 @@ import TableItems
 package enum LogbookRequest: Equatable, Sendable {
     /// Answered by `logbook`.
     case report
+    /// Asks for a point or a confirmation. Answered like `report`.
+    case orderPoint
     case orderBase
     case orderAdoption(place: String)
 
@@ -22,6 +24,14 @@ package enum LogbookRequest: Equatable, Sendable {
             case (.report, .success(let report)): next(.logbook(report))
             // The order would wait for a later archiver, for which it is not meant.
             case (_, .success(let report)) where !report.isInUse(by: members): next(Self.withoutArchive)
+            case (.orderPoint, .success):
+                logbook.report(for: PointWait()) { ordered in
+                    if case .success(let report) = ordered {
+                        next(.logbook(report))
+                    } else {
+                        finish(ordered.map { _ in })
+                    }
+                }
             case (.orderBase, .success): logbook.orderBase(then: finish)
             case (.orderAdoption(let place), .success): logbook.orderAdoption(of: place, then: finish)
             case (.orderAdoption(let place), .failure(let failure)) where failure.kind == .damaged:
@@ -38,6 +48,7 @@ extension LogbookRequest: Packable {
         case 0: self = .report
         case 1: self = .orderBase
         case 2: self = try .orderAdoption(place: buffer.decodePrefixedString(limit: 4096, "place"))
+        case 3: self = .orderPoint
         default: throw .invalid("request")
         }
     }
@@ -47,6 +58,7 @@ extension LogbookRequest: Packable {
         case .report: buffer.pack(0)
         case .orderBase: buffer.pack(1)
         case .orderAdoption(let place): buffer.pack(2, place)
+        case .orderPoint: buffer.pack(3)
         }
     }
 }

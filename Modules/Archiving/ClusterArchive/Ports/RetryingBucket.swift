@@ -16,7 +16,15 @@ final class RetryingBucket: Bucket {
     }
 
     func put(_ bytes: ByteBuffer, as name: String, then next: @escaping ArchiveCompletion<Void>) {
-        attempt(then: next) { self.bucket.put(bytes, as: name, then: $0) }
+        let stored: ArchiveCompletion<Void> = { [self] result in
+            guard case .failure(let failure) = result, failure.kind == .inaccessible else { return next(result) }
+            // A locked bucket refuses the repetition of a put whose answer was lost.
+            bucket.get(name, range: nil) { found in
+                self.isFailing = found != .success(bytes)
+                next(self.isFailing ? result : .success(()))
+            }
+        }
+        attempt(then: stored) { self.bucket.put(bytes, as: name, then: $0) }
     }
 
     func get(_ name: String, range: Range<Int>?, then next: @escaping ArchiveCompletion<ByteBuffer?>) {
@@ -27,8 +35,13 @@ final class RetryingBucket: Bucket {
         attempt(then: next) { self.bucket.list(folder, after: name, then: $0) }
     }
 
+    /// A file that is locked says nothing about the bucket.
     func delete(_ name: String, then next: @escaping ArchiveCompletion<Void>) {
-        attempt(then: next) { self.bucket.delete(name, then: $0) }
+        let deleted: ArchiveCompletion<Void> = { result in
+            if case .failure(let failure) = result, failure.kind == .inaccessible { self.isFailing = false }
+            next(result)
+        }
+        attempt(then: deleted) { self.bucket.delete(name, then: $0) }
     }
 
     private func attempt<Value>(

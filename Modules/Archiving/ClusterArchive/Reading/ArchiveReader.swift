@@ -21,7 +21,7 @@ package final class ArchiveReader {
         let bucket = RetryingBucket(place, scheduler: scheduler, limits: limits)
         let found: ArchiveCompletion<ArchiveLabel?> = unlessFailed(next) { (label) throws(ArchiveFailure) in
             guard let label else {
-                throw ArchiveFailure(.inaccessible, "the place has no archive: give the one of the nodes' --archive")
+                throw ArchiveFailure(.absent, "the place has no archive: give the one of the nodes' --archive")
             }
             let codec = try label.codec(with: cipher)
             let source = FileSource(bucket: bucket, codec: codec, scheduler: scheduler, limits: limits)
@@ -31,7 +31,7 @@ package final class ArchiveReader {
         bucket.findLabel(then: found)
     }
 
-    /// Learns of new and retired points. If there are none, it costs two empty listings.
+    /// Learns of new and retired points, and of a place that has gone back. Without any, it costs three short listings.
     package func refresh(then next: @escaping ArchiveCompletion<Void>) {
         // The note comes first, so that the listing has each point that the note knows of.
         readNewerNote(then: unlessFailed(next) { self.listPoints(note: $0, then: next) })
@@ -94,11 +94,18 @@ package final class ArchiveReader {
     /// listing has it too.
     private func listPoints(note: ArchiveNote?, upTo limit: Int? = nil, then next: @escaping ArchiveCompletion<Void>) {
         let listed: ArchiveCompletion<[PointName]> = unlessFailed(next) { [self] points in
+            if limit == nil, let last = index.kept.last, !points.contains(last) { return startOver(then: next) }
             index.merge(points.filter { $0.number <= limit ?? .max }, note: note)
             guard limit == nil, let last = index.kept.last, last != index.lastGapless else { return next(.success(())) }
             listPoints(note: nil, upTo: last.number, then: next)
         }
-        let known = index.lastGapless?.fileName
-        source.bucket.names(in: ArchiveNames.points, after: known, parse: PointName.init(fileName:), then: listed)
+        let start = index.lastGapless.map { ArchiveNames.stem($0.number, in: ArchiveNames.points) }
+        source.bucket.names(in: ArchiveNames.points, after: start, parse: PointName.init(fileName:), then: listed)
+    }
+
+    /// Forgets the index, whose numbers the place may have given to other points and notes.
+    private func startOver(then next: @escaping ArchiveCompletion<Void>) {
+        let fresh = ArchiveReader(label: label, source: source)
+        fresh.refresh { next($0.map { self.index = fresh.index }) }
     }
 }

@@ -19,23 +19,47 @@ package struct ArchiveVerdict: Equatable, Sendable {
     package internal(set) var losses: [Loss] = []
     package internal(set) var lostBackups: [LostBackup] = []
 
+    /// The last point to which a flaw belongs.
+    package internal(set) var lastFlawedPoint: Int?
+
     package var isSound: Bool { flaws.isEmpty && losses.isEmpty && lostBackups.isEmpty }
 }
 
-/// Reads each manifest and each block of an archive once. Points that are added meanwhile are left out.
+/// Reads each manifest of an archive once, and each block or only a listing. Points that are added meanwhile are left
+/// out.
 package final class ArchiveVerification {
     package let pointCount: Int
     package private(set) var readPoints: Int = 0
     package private(set) var readBytes: Int = 0
+    /// Gets each manifest that can be read.
+    var visit: (PointManifest) -> Void = { _ in }
     private let archive: ArchiveReader
+    private let sizes: FileSizes?
     private let walk: ChainWalk
     private var audit: ChainAudit
 
-    package init(of archive: ArchiveReader) {
+    package convenience init(of archive: ArchiveReader) { self.init(of: archive, from: 1, by: nil) }
+
+    /// Creates one that leaves out the files of earlier points. With a listing that is younger than the archive's index,
+    /// it goes by that instead of the blocks.
+    init(of archive: ArchiveReader, from first: Int, by sizes: FileSizes?) {
+        let points = archive.index.kept.drop { $0.number < first }
         self.archive = archive
-        pointCount = archive.index.kept.count
-        walk = ChainWalk(archive.index.kept[...], from: archive.source) { _, _ in true }
-        audit = ChainAudit(archive.index)
+        self.sizes = sizes
+        pointCount = points.count
+        walk = ChainWalk(points, from: archive.source) { _, _ in sizes == nil }
+        audit = ChainAudit(archive.index, from: first)
+    }
+
+    /// Checks by a listing that the files which a point needs are there, and are not cut short.
+    package static func checkFiles(
+        of point: PointManifest, in archive: ArchiveReader, then next: @escaping ArchiveCompletion<ArchiveVerdict>
+    ) {
+        let first = point.firstNeededPoint
+        let listed: ArchiveCompletion<FileSizes> = unlessFailed(next) {
+            ArchiveVerification(of: archive, from: first, by: $0).run(then: next)
+        }
+        FileSizes.list(in: archive.source.bucket, from: first, then: listed)
     }
 
     /// Gives the verdict. It fails only if it cannot judge a file.
@@ -47,15 +71,26 @@ package final class ArchiveVerification {
                 return next(.failure(failure))
             case .block(let entry, let manifest, let block):
                 readBytes += entry.storedBytes
-                audit.record(entry, of: manifest, block)
+                audit.record(entry, of: manifest, block.map { $0 })
             case .point(let point, let manifest):
                 readPoints += 1
+                if case .success(let read) = manifest { compareWithListing(read) }
                 audit.record(point, manifest)
             case .end:
                 // A file is deleted only after the note that retires it, so this note excuses all that has gone.
                 return archive.refresh { next($0.map { self.audit.verdict(under: self.archive.index.note) }) }
             }
             run(then: next)
+        }
+    }
+
+    private func compareWithListing(_ manifest: PointManifest) {
+        visit(manifest)
+        guard let sizes else { return }
+        for file in manifest.contents.files {
+            for entry in file.blocks {
+                audit.record(entry, of: manifest, sizes.flaw(of: entry, in: file).map { .failure($0) } ?? .success(nil))
+            }
         }
     }
 }

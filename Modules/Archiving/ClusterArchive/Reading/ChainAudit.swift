@@ -16,7 +16,8 @@ struct ChainAudit {
     }
 
     private let index: PointIndex
-    private var lastNumber: Int = 0
+    private let firstNumber: Int
+    private var lastNumber: Int
     private var previous: PointManifest?
     private var chainBarrier: Barrier?
     private var changeBarriers: [PartID: Barrier] = [:]
@@ -26,9 +27,15 @@ struct ChainAudit {
     private var losses: [ArchiveVerdict.Loss] = []
     private var backupFlaws: [UInt64: ArchiveFailure] = [:]
 
-    init(_ index: PointIndex) { self.index = index }
+    /// Creates the audit of a walk that begins at a point. It does not judge the bases that begin before.
+    init(_ index: PointIndex, from first: Int) {
+        self.index = index
+        firstNumber = first
+        lastNumber = first - 1
+    }
 
-    mutating func record(_ entry: BlockEntry, of manifest: PointManifest, _ block: Result<RowBlock, ArchiveFailure>) {
+    /// Records a block, or with `nil` that it is there.
+    mutating func record(_ entry: BlockEntry, of manifest: PointManifest, _ block: Result<RowBlock?, ArchiveFailure>) {
         let point = manifest.point.number
         if case .failure(let reason) = block {
             if flaws.last?.reason != reason { flaws.append((point...point, reason)) }
@@ -40,7 +47,8 @@ struct ChainAudit {
         var tally = tallies[part.id]?[base.firstPoint] ?? Tally()
         tally.rowCount += entry.rowCount
         switch block {
-        case .success(let block):
+        case .success(nil): break
+        case .success(let block?):
             if tally.lastKey?.precedes(block.firstKey) == false { tally.flaw = .brokenBase(of: part.title) }
             tally.lastKey = block.lastKey
         case .failure(let reason):
@@ -72,7 +80,9 @@ struct ChainAudit {
     /// Returns the findings about what a note still keeps.
     func verdict(under note: ArchiveNote?) -> ArchiveVerdict {
         var verdict = ArchiveVerdict()
-        verdict.flaws = flaws.filter { note?.keeps(anyOf: $0.points) ?? true }.map(\.reason)
+        let kept = flaws.filter { note?.keeps(anyOf: $0.points) ?? true }
+        verdict.flaws = kept.map(\.reason)
+        verdict.lastFlawedPoint = kept.map(\.points.upperBound).max()
         if note == nil, lastNumber > 1 { verdict.flaws.append(.missingNote) }
         let window = (note?.oldestPoint ?? 1)...Int.max
         for var loss in losses where loss.points.overlaps(window) {
@@ -125,7 +135,7 @@ struct ChainAudit {
     }
 
     private func flaw(of part: ArchivedPart) -> ArchiveFailure? {
-        guard part.isRestorable, let base = part.base else { return nil }
+        guard part.isRestorable, let base = part.base, base.firstPoint >= firstNumber else { return nil }
         for case let barrier? in [chainBarrier, changeBarriers[part.id]] where base.firstPoint <= barrier.point {
             return barrier.reason
         }

@@ -39,6 +39,28 @@ package struct PointIndex: Sendable {
         return max(point.time, note.heldUntil)
     }
 
+    /// Returns the times of the points that a verification has found lost. A missing manifest may have had any time
+    /// between its neighbours.
+    package func spans(of losses: [ArchiveVerdict.Loss]) -> [LostSpan] {
+        var runs: [ClosedRange<Int>] = []
+        for numbers in losses.map(\.points) {
+            let earlier: ClosedRange<Int>? = runs.last?.upperBound == numbers.lowerBound - 1 ? runs.removeLast() : nil
+            runs.append((earlier ?? numbers).lowerBound...numbers.upperBound)
+        }
+        return runs.compactMap { run in
+            let (start, end) = (position(of: run.lowerBound), position(of: run.upperBound))
+            guard end < kept.count else { return nil }
+            let first = has(run.lowerBound) || start == 0 ? kept[start].time : kept[start - 1].time + 1
+            let last = has(run.upperBound) ? kept[end].time : kept[end].time - 1
+            return LostSpan(min(first, last)...last)
+        }
+    }
+
+    /// Returns the newest whole point that is before a time, and is not lost.
+    package func lastSoundPoint(before time: UInt64 = .max, despite losses: [LostSpan]) -> PointName? {
+        points.last { point in point.isWhole && point.time < time && !losses.contains { $0.contains(point.time) } }
+    }
+
     /// Returns the points of a range, if each of them has exactly one manifest.
     func chain(_ numbers: ClosedRange<Int>) throws(ArchiveFailure) -> ArraySlice<PointName> {
         let chain = kept[position(of: numbers.lowerBound)..<position(of: numbers.upperBound + 1)]

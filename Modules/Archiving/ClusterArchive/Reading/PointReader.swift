@@ -41,8 +41,13 @@ package final class PointReader {
     private let sorter: ChangeSorter
     private var plans: [PartID: Plan] = [:]
     private var previous: PointManifest?
+    private let origin: PointManifest?
 
-    package init(_ manifest: PointManifest, in archive: ArchiveReader, scratch: any Bucket) {
+    /// Creates a reader. If the caller has the data of an earlier point, the changes have to be of its history.
+    package init(
+        _ manifest: PointManifest, in archive: ArchiveReader, scratch: any Bucket, after origin: PointManifest? = nil
+    ) {
+        self.origin = PlantedBug.followerMixesHistories.isPlanted ? nil : origin
         let source = archive.source
         let retrying = RetryingBucket(scratch, scheduler: source.scheduler, limits: source.limits)
         self.manifest = manifest
@@ -80,6 +85,7 @@ package final class PointReader {
             throw manifest.refusal(of: .part(selection.id))
         }
         if let earlier = selection.changesAfter {
+            if let origin, origin.point.number >= manifest.point.number { throw .lostPoint(origin.point.number) }
             guard archive.index.hasChanges(of: part, after: earlier), earlier <= manifest.point.number else {
                 throw ArchiveFailure(
                     .outsideWindow, "the archive lacks changes of \(part.title) after point \(earlier): load it anew")
@@ -133,6 +139,9 @@ package final class PointReader {
 
     private func collectSlices(of link: PointManifest) throws(ArchiveFailure) {
         if let previous, !link.follows(previous) { throw .fork(previous.point, link.point) }
+        if let origin, link.point.number == origin.point.number + 1, !link.follows(origin) {
+            throw .lostPoint(origin.point.number)
+        }
         previous = link
         readPoints += 1
         for file in link.contents.files {

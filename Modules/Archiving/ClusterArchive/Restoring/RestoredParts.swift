@@ -18,7 +18,7 @@ extension ArchivedPart {
 
 extension ArchiveLabel {
     /// Returns the source of the drafts that have a part at a point.
-    package func source(of part: PartID, at point: Int) -> UInt64 {
-        Checksum.of(part.packed, seed: id) &+ UInt64(point)
+    package func source(of part: PartID, at point: PointManifest) -> UInt64 {
+        Checksum.of(part.packed, seed: id) &+ point.file.checksum
     }
 }

@@ -14,6 +14,8 @@ extension ApplyAnswer {
 
     var asSource: ApplyResult<UInt64?> { if case .source(let id) = self { .success(id) } else { unexpected() } }
 
+    var asLimit: ApplyResult<Int> { if case .limit(let count) = self { .success(count) } else { unexpected() } }
+
     var asRecord: ApplyResult<StandbyRecord?> {
         if case .record(let record) = self { .success(record) } else { unexpected() }
     }

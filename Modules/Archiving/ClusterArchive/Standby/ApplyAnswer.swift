@@ -21,6 +21,7 @@ package enum ApplyAnswer: Equatable, Sendable {
     case keys(QueryAnswer)
     case merged(BackupResponse)
     case logbook(LogbookReport)
+    case limit(Int)
 
     static func refusal(_ reason: String) -> Self { .failed(ApplyFailure(.refused, reason)) }
 }
@@ -43,6 +44,7 @@ extension ApplyAnswer: Packable {
         case 9: self = try .merged(BackupResponse(decoding: &buffer))
         case 10: self = try .claim(RestoreClaim?(decoding: &buffer))
         case 11: self = try .logbook(buffer.unpack())
+        case 12: self = try .limit(buffer.unpack())
         default: throw .invalid("answer")
         }
     }
@@ -65,6 +67,7 @@ extension ApplyAnswer: Packable {
             response.encode(into: &buffer)
         case .claim(let claim): buffer.pack(10, claim)
         case .logbook(let report): buffer.pack(11, report)
+        case .limit(let byteCount): buffer.pack(12, byteCount)
         }
     }
 }

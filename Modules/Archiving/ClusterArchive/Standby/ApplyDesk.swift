@@ -34,6 +34,7 @@ package struct ApplyDesk {
             guard let logbook else { return next(LogbookRequest.withoutArchive) }
             request.serve(in: logbook, of: port.ring.members, then: next)
         case (.readRole, let role): next(.role(role))
+        case (.readValueLimit, _): next(.limit(port.valueByteLimit))
         case (.findData, _): DataSearch(port: port, completion: next).run()
         case (.becomeStandby, .promoted): next(.failed(.promoted))
         case (.becomeStandby, _): advance(to: .standby, then: next)

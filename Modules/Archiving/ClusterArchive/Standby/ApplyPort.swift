@@ -14,6 +14,7 @@ package protocol ApplyPort: GroupPort {
     var generation: ReapGeneration { get }
     /// The names of the groups of the databases, by their numbers.
     var databases: [ByteBuffer] { get }
+    var valueByteLimit: Int { get }
     /// The same object for all desks of a running node.
     var pendingMerges: PendingMerges { get }
 

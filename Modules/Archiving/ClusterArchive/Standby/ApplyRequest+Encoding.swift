@@ -20,6 +20,7 @@ extension ApplyRequest: Packable {
         case 7: self = .findData
         case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
         case 9: self = try .logbook(buffer.unpack())
+        case 10: self = .readValueLimit
         default: throw .invalid("request")
         }
     }
@@ -36,6 +37,7 @@ extension ApplyRequest: Packable {
         case .findData: buffer.pack(7)
         case .claim(let archive, let claim): buffer.pack(8, archive, claim)
         case .logbook(let request): buffer.pack(9, request)
+        case .readValueLimit: buffer.pack(10)
         }
     }
 }

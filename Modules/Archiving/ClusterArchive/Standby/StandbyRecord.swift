@@ -5,17 +5,28 @@ import TableItems
 
 /// How far a standby has followed its archive. All times are in milliseconds since 1970.
 package struct StandbyRecord: Equatable, Sendable {
-    package struct Point: Equatable, Sendable {
-        package let number: Int
-        package let time: UInt64
+    package typealias Point = StandbyPoint
 
-        package init(number: Int, time: UInt64) {
-            self.number = number
-            self.time = time
+    /// What format 2 adds.
+    private struct Details: ArchiveRecord {
+        let points: [Point.Details]
+        let trouble: String?
+
+        init(of record: StandbyRecord) {
+            points = [record.reached, record.applying].compactMap { $0?.details }
+            trouble = record.trouble
         }
+
+        init(fields: inout ByteBuffer) throws(DecodingFailure) {
+            points = try fields.unpack()
+            trouble = try fields.unpack()
+        }
+
+        func encode(fields: inout ByteBuffer) { fields.pack(points, trouble) }
     }
 
-    private static let format: Int = 1
+    /// The most Unicode scalars of ``trouble``.
+    static let troubleLimit: Int = 1000
     private static let placeByteLimit: Int = 4096
 
     /// The ID of the archive.
@@ -30,6 +41,8 @@ package struct StandbyRecord: Equatable, Sendable {
     package var holdsUntil: UInt64 = 0
     /// When a follower has last reported.
     package var heardAt: UInt64 = 0
+    /// Why a follower's attempts keep failing.
+    package var trouble: String?
     /// Whether the promotion is decided. The record never changes afterwards.
     package var isPromoted: Bool = false
     /// Whether the promotion may leave data that is not that of one point.
@@ -46,14 +59,31 @@ package struct StandbyRecord: Equatable, Sendable {
     package var hasFirstCopy: Bool { holdsUntil > 0 }
 
     /// The only pass for which the standby takes writes.
-    package var pass: Int? { applying.map { Self.pass(at: $0.number, loadsAll: reached == nil) } }
+    package var pass: Int? { applying?.pass(loadsAll: reached == nil) }
 
-    /// Numbers the two ways to a point, so that a load of all parts can overtake the changes for the same point.
-    static func pass(at point: Int, loadsAll: Bool) -> Int { 2 * point + (loadsAll ? 1 : 0) }
+    /// The last point of which the standby may have anything.
+    var last: Point? { applying ?? reached }
 
-    /// Returns whether a load of all parts of a point would be a step forward.
-    func canLoad(_ point: Int) -> Bool {
-        point > reached?.number ?? 0 && Self.pass(at: point, loadsAll: true) > pass ?? 0
+    /// The record without what only format 2 has; `nil` if a rank needs that.
+    var inFirstFormat: StandbyRecord? {
+        guard [reached, applying].allSatisfy({ $0?.details.rank == $0?.number }) else { return nil }
+        var plain = self
+        plain.reached = reached.map { Point(number: $0.number, time: $0.time) }
+        plain.applying = applying.map { Point(number: $0.number, time: $0.time) }
+        plain.trouble = nil
+        return plain
+    }
+
+    /// Returns whether a load of all parts of a point would be a step forward. Only times say so across histories.
+    func canLoad(_ point: PointName) -> Bool {
+        guard let last else { return true }
+        return point.time > last.time || applying?.hasName(point) == true && reached != nil
+    }
+
+    /// Returns a point as the next one of this standby.
+    func point(for manifest: PointManifest) -> Point {
+        if let applying, applying.describes(manifest) { return applying }
+        return Point(manifest, after: last)
     }
 
     /// Why the data is not that of one point, or `nil` if it is.
@@ -77,6 +107,7 @@ package struct StandbyRecord: Equatable, Sendable {
         reached = point
         applying = nil
         holdsUntil = point.time
+        trouble = nil
     }
 
     /// Returns why this record must not replace another one, or `nil` if it may.
@@ -85,9 +116,7 @@ package struct StandbyRecord: Equatable, Sendable {
         guard old.archive == archive else { return "the standby follows another archive" }
         guard !old.isPromoted else { return "the standby was promoted" }
         if isPromoted, !acceptsLoss, let incompleteness { return incompleteness }
-        if let applying, applying != old.applying, let last = old.applying ?? old.reached,
-            applying.number <= last.number
-        {
+        if let applying, applying != old.applying, let last = old.last, applying.details.rank <= last.details.rank {
             return "the standby cannot go back to point \(applying.number)"
         }
         if let applying { old.begin(applying, anew: reached == nil) } else { old.finish() }
@@ -97,7 +126,8 @@ package struct StandbyRecord: Equatable, Sendable {
 
 extension StandbyRecord: Packable {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        guard try Int(decoding: &buffer) == Self.format else { throw .invalid("format") }
+        let format: Int = try buffer.unpack()
+        guard format == 1 || format == 2 else { throw .invalid("format") }
         archive = try buffer.unpack()
         place = try buffer.decodePrefixedString(limit: Self.placeByteLimit, "place")
         reached = try Point?(decoding: &buffer)
@@ -106,18 +136,18 @@ extension StandbyRecord: Packable {
         heardAt = try buffer.unpack()
         isPromoted = try buffer.unpack()
         acceptsLoss = try buffer.unpack()
+        guard format == 2 else { return }
+        let details: Details = try buffer.unpack()
+        if let first = details.points.first { reached?.details = first }
+        if let last = details.points.last { applying?.details = last }
+        trouble = details.trouble
+        guard Details(of: self) == details, self != inFirstFormat, trouble?.utf8.count ?? 0 <= 4 * Self.troubleLimit
+        else { throw .invalid("details") }
     }
 
     package func encode(into buffer: inout ByteBuffer) {
-        buffer.pack(Self.format, archive, place, reached, applying, holdsUntil, heardAt, isPromoted, acceptsLoss)
+        let format = self == inFirstFormat ? 1 : 2
+        buffer.pack(format, archive, place, reached, applying, holdsUntil, heardAt, isPromoted, acceptsLoss)
+        if format == 2 { buffer.pack(Details(of: self)) }
     }
-}
-
-extension StandbyRecord.Point: Packable {
-    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        try self.init(number: buffer.unpack(), time: buffer.unpack())
-        guard UInt64(number) < Object.roundLimit / 2 else { throw .invalid("point") }
-    }
-
-    package func encode(into buffer: inout ByteBuffer) { buffer.pack(number, time) }
 }

@@ -48,15 +48,15 @@ final class ArchiveWatch: @unchecked Sendable {
         let control = node.control
         control.eventLoop.assertInEventLoop()
         let ring = control.machine.view.ring
-        let earlier = verdict.standstill
+        let earlier = verdict
         verdict = health.judge(as: ring.role, with: ring.members, at: control.storage.time.milliseconds())
-        control.archiveProblems = [node.archive?.observer.problem, verdict.failure, verdict.standstill].compactMap(
-            \.self)
-        guard let logger = control.observers.log?.logger, verdict.standstill != earlier else { return }
-        if let problem = verdict.standstill {
-            logger.warning("\(problem.message)")
-        } else if let earlier {
-            logger.notice("the \(earlier.kind) is no longer at a standstill")
+        control.archiveProblems = [node.archive?.observer.problem].compactMap(\.self) + verdict.problems
+        guard let logger = control.observers.log?.logger else { return }
+        for (old, new) in [(earlier.standstill, verdict.standstill), (earlier.disagreement, verdict.disagreement)] {
+            if let new, new != old { logger.warning("\(new.message)") }
+        }
+        if let old = earlier.standstill, verdict.standstill == nil {
+            logger.notice("the \(old.kind) is no longer at a standstill")
         }
     }
 }

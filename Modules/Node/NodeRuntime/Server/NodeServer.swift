@@ -173,7 +173,7 @@ public final class NodeServer: Sendable {
 
     /// Stops the node: closes its port, waits up to `grace` for the requests in flight, closes the storage, and
     /// releases the data directory. It rejects new requests in the last fifth of that time, and responses get up to a
-    /// second more to leave. The node remains a member of its cluster. If it is already stopping, this waits until it
+    /// second more to leave. If the cluster has an archive, the node first waits for a point within that time. It remains a member of its cluster. If it is already stopping, this waits until it
     /// has stopped.
     public func stop(grace: Duration = .seconds(5)) async {
         await stop(grace: grace, refusingFor: grace / 5)
@@ -203,12 +203,13 @@ public final class NodeServer: Sendable {
     /// Takes no more connections, waits for the requests in flight, refuses further ones, and waits for the rest.
     private func drainRequests(grace: Duration, refusingFor lastPart: Duration) async {
         watches.forEach { $0.cancel() }
-        // First, or it would take the refusals of this node for unreadable parts.
+        let deadline: Instant = Clock.now().advanced(by: grace - lastPart)
+        await LastPoint.make(at: server, within: (grace - lastPart) * 7 / 8)
+        // Before the rest, or it would take the refusals of this node for unreadable parts.
         await server.archive?.stop()
         for shard in shards { shard.beginStop() }
         server.endQueries()
         await listener.close()
-        let deadline: Instant = Clock.now().advanced(by: grace - lastPart)
         await waitForWaitingRequests(until: deadline)
         await waitForRequests(Clock.now().duration(to: deadline))
         // Not earlier: clients pay for a refusal from their retry budget, which would not last for the grace period.

@@ -30,6 +30,7 @@ final class LocalApplyPort: ApplyPort {
     var ring: HashRing { node.control.publishedView.withLock { $0.ring } }
     var generation: ReapGeneration { node.control.publishedView.withLock { $0.generation } }
     var databases: [ByteBuffer] { DatabaseStep.groups }
+    var valueByteLimit: Int { node.valueByteLimit }
 
     func advance(to role: ClusterRole) {
         node.onControlLoop { [control = node.control] in

@@ -133,7 +133,10 @@ struct RPCService: Sendable {
             try gate.admit(ClientOperation(.commit), in: client)
         case .claim:
             try gate.admit(ClientOperation(.restore, of: .all), in: client)
-        case .readRole, .findData, .readRecord, .swapRecord, .follow, .logbook(.report):
+        case .logbook(.report), .logbook(.orderPoint):
+            // `toystore wait` sends these. They show only what the status does.
+            try gate.admit(ClientOperation(.status), in: client)
+        case .readRole, .readValueLimit, .findData, .readRecord, .swapRecord, .follow:
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)

@@ -10,7 +10,7 @@ package struct RestoreOrigin: Equatable, Sendable {
     package let tableID: UInt64
     private let tableName: String
     /// A time at which the source had these items, in milliseconds since 1970.
-    private let time: UInt64
+    package let time: UInt64
     package var backup: BackupARN?
     /// The digest by which the retries of the request are known.
     package var request: ByteBuffer?

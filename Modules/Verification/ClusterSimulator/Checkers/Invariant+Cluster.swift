@@ -34,7 +34,7 @@ extension Invariant {
     ]
     static let ofArchives: [Invariant] = [
         .pointsAreOfOneInstant, .pointsHaveTheKeys, .archivesVerify, .windowIsKept, .archiveStatusIsTrue,
-        .gapsAreTrue, .archivesCatchUp, .archivesLeaveNothing,
+        .gapsAreTrue, .healthIsTrue, .waitsCoverWrites, .archivesCatchUp, .archivesLeaveNothing,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -248,6 +248,12 @@ extension Invariant {
         "archivesVerify", "at any time the points form one line and have all of their files, and no file changes")
     package static let windowIsKept: Invariant = Invariant(
         "windowIsKept", "the window begins with a whole point older than the retention, and named backups stay")
+    package static let healthIsTrue: Invariant = Invariant(
+        "healthIsTrue",
+        "if the health check has passed for a while, the latest point restores and is as young as it says, and a standby can be promoted"
+    )
+    package static let waitsCoverWrites: Invariant = Invariant(
+        "waitsCoverWrites", "when a wait for the archive ends, a whole point has all writes from before it")
     package static let gapsAreTrue: Invariant = Invariant(
         "gapsAreTrue", "an accepted time gives a state of shortly before it, and a quick takeover leaves no gap")
     package static let archiveStatusIsTrue: Invariant = Invariant(

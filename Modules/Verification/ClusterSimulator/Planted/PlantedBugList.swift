@@ -168,6 +168,8 @@ enum PlantedBugList {
             .interruptedPoint,
             [.promotionPrecedesFirstCopy, .promotionSplitsPoint, .standbyLeavesEntries, .lateFollowerPasses]
         ),
+        (.earlierPlace, [.followerMixesHistories]),
+        (.stalledFollower, [.followerHidesTrouble]),
         (.lateMerge, [.lateMergeIsStampedAnew, .reloadOvertakesMerge, .reloadKeepsAbsentKeys]),
         (
             .security,
@@ -253,6 +255,10 @@ enum PlantedBugList {
             ]
         ),
         (.gaps, [.takeoverForgetsConfirmations, .timeInGapIsAccepted]),
+        (
+            .archiveHealth,
+            [.lostFileGoesUnnoticed, .partialPointsPassForWhole, .orderIsAnsweredAtOnce, .partialPointEndsWait]
+        ),
         (
             .earlyExpiry,
             [

@@ -100,6 +100,10 @@ package enum Script: String, CaseIterable, Sendable {
     case lateMerge
     /// The archive retires the point from which a standby has begun to apply the latest one (``StandbyScript``).
     case retiredOrigin
+    /// The archive's place goes back under a follower, and repeats the numbers of points (``StandbyTroubleScript``).
+    case earlierPlace
+    /// A follower meets the lasting trouble that the seed chooses (``StandbyTroubleScript``).
+    case stalledFollower
     /// The switch to TLS, rotations of the secret, and tokens under faults (``SecurityDrill``).
     case security
     /// A flood of requests on limited machines (``LoadDrill``).
@@ -132,6 +136,8 @@ package enum Script: String, CaseIterable, Sendable {
     case archive
     /// An idle cluster is written during a short and two long times without an archiver (``GapScript``).
     case gaps
+    /// The archive's place loses files, goes back and is locked, while its health is checked (``HealthDrill``).
+    case archiveHealth
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
     case earlyExpiry
     /// A cache overflows small disks or indexes, under faults (``CacheDrill``).
@@ -144,6 +150,8 @@ package enum Script: String, CaseIterable, Sendable {
         switch self {
         // The further seeds have a broken link, and a disk that hangs.
         case .sickMember: [1, 2, 3, 4, 5]
+        // Each has another trouble.
+        case .stalledFollower: [1, 2, 3, 4, 5]
         // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
         case .archive: [1, 2, 3, 5, 8, 10, 11]
         default: [1, 2]
@@ -158,6 +166,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .interruptedPoint: StandbySite.run(seed: seed) { try StandbyScript(site: $0).interruptPoints() }
         case .lateMerge: StandbySite.run(seed: seed) { try StandbyScript(site: $0).delayMerges() }
         case .retiredOrigin: StandbySite.run(seed: seed) { try StandbyScript(site: $0).retireOrigin() }
+        case .earlierPlace: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).setPlaceBack() }
+        case .stalledFollower: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).stall(seed: seed) }
         case .sickMember: SickMemberDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
@@ -177,6 +187,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
         case .archive: ArchiveDrill(seed: seed).run()
         case .gaps: GapScript(seed: seed).run()
+        case .archiveHealth: HealthDrill(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
         case .triggers: TriggerScript(seed: seed).run()
@@ -261,7 +272,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
-            .retiredOrigin:
+            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth:
             break
         }
     }

@@ -15,9 +15,20 @@ final class ModelArchive {
         var sliceRows: Int = .max
     }
 
+    /// The files at some time.
+    struct Copy {
+        fileprivate let files: [String: ByteBuffer]
+        fileprivate let newest: PointManifest?
+        fileprivate let latestWhole: PointManifest?
+        fileprivate let oldest: PointManifest?
+    }
+
+    /// It covers the time by which the primary's clock is behind, so that the standby's lag counts as usual.
+    private static let interval: Duration = .seconds(3600)
+
     let store: MemoryBucket.Store = MemoryBucket.Store()
-    /// The data by the number of its point. Never iterated.
-    private(set) var states: [Int: SiteData] = [:]
+    /// The data by the time of its point. Never iterated.
+    private(set) var states: [UInt64: SiteData] = [:]
     private(set) var latestWhole: PointManifest?
     private let scheduler: IdealScheduler = IdealScheduler()
     private let codec: ArchiveCodec
@@ -30,6 +41,14 @@ final class ModelArchive {
         let label = try ArchiveLabel(id: 0xa1, clusterID: 0xc1, clusterName: "primary", cipher: nil)
         codec = try label.codec(with: nil)
         put(try label.file())
+    }
+
+    var copy: Copy { Copy(files: store.files, newest: newest, latestWhole: latestWhole, oldest: oldest) }
+
+    /// Puts a copy in the place. The next point breaks all parts, as after an adoption.
+    func goBack(to copy: Copy) {
+        (store.files, newest, latestWhole, oldest) = (copy.files, copy.newest, copy.latestWhole, copy.oldest)
+        archived = [:]
     }
 
     /// Adds a point. If it `retires`, it deletes all that the latest whole point does not need.
@@ -46,11 +65,11 @@ final class ModelArchive {
             try copy(rows, of: id, on: course(id), into: &draft, with: writer)
         }
         let manifest = try draft.manifest(
-            at: UInt64(SiteData.present + draft.number) * 1000, parentHeldUntil: 0, interval: .seconds(1),
+            at: UInt64(SiteData.present + states.count + 1) * 1000, parentHeldUntil: 0, interval: Self.interval,
             minimumWeight: 0, files: scheduler.result(of: writer.finish).get(), codec: codec)
         put(manifest.file)
         newest = manifest
-        states[draft.number] = data
+        states[manifest.point.time] = data
         if manifest.point.isWhole { latestWhole = manifest }
         if retires { oldest = latestWhole }
         try addNote(after: manifest.point)

@@ -29,14 +29,17 @@ struct ModelPrimary {
     }
 
     /// Gives a key new siblings. Their versions repeat, like those of a key that was reaped.
-    mutating func write(_ key: ByteBuffer, siblings: Int = 1, expiry: UInt64 = 0) {
+    mutating func write(_ key: ByteBuffer, siblings: Int = 1, expiry: UInt64 = 0, padding: Int = 0) {
         var object = Object()
         for writer in 1...UInt64(siblings) {
             writeCount += 1
             let sibling = Sibling(
                 dot: Dot(actor: ActorID(node: NodeID(high: 1, low: writer), epoch: 1), counter: 1),
                 timestamp: HybridTimestamp(milliseconds: UInt64(writeCount)), expiry: writer == 1 ? expiry : 0,
-                content: writer == 3 ? .tombstone : .value(ByteBuffer(string: "\(writeCount)"), contentType: ""))
+                content: writer == 3
+                    ? .tombstone
+                    : .value(
+                        ByteBuffer(string: "\(writeCount)" + String(repeating: " ", count: padding)), contentType: ""))
             object.merge(Object(sibling))
         }
         data.keys[key] = object

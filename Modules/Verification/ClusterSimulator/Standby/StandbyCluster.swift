@@ -29,6 +29,7 @@ final class StandbyCluster: TableCluster {
 
     /// The milliseconds after which the sender of a program that is held up gives up.
     static let patience: Int64 = 3000
+    static let valueByteLimit: Int = 1 << 10
 
     let scripted: ScriptedCluster
     var generator: SeededGenerator

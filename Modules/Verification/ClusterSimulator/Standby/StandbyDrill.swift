@@ -51,8 +51,9 @@ final class StandbyDrill {
     private func storm(promotions: Int) throws {
         let rarity = 16 << draw(below: 4)
         cluster.fate = { [unowned self] in drawFate(at: $0, rarity: rarity) }
+        let copy = site.archive.copy
         for left in (0..<4 + draw(below: 5)).reversed() {
-            try addPoint()
+            if draw(below: 12) == 0 { try site.setPlaceBack(to: copy) } else { try addPoint() }
             pause()
             try disturb()
             if left < promotions {

@@ -28,13 +28,14 @@ final class StandbyNode: ApplyPort {
         self.cluster = cluster
         desk = BackupDesk(
             of: node.reader, in: SimulatedHost.directory, on: host.fileSystem,
-            limits: RestoreLimits(valueBytes: 1 << 20))
+            limits: RestoreLimits(valueBytes: StandbyCluster.valueByteLimit))
     }
 
     var isRunning: Bool { host.node === node }
     var ring: HashRing { node.view.ring }
     var generation: ReapGeneration { node.view.generation }
     var databases: [ByteBuffer] { SiteData.databases }
+    var valueByteLimit: Int { StandbyCluster.valueByteLimit }
 
     var description: ClusterDescription {
         ClusterDescription(

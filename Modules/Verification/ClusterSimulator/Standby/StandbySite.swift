@@ -1,6 +1,8 @@
+import Causality
 import ClusterArchive
 import Histories
 import IdealComponents
+import NodeCore
 import Ring
 import StateMachines
 
@@ -12,7 +14,7 @@ final class StandbySite {
     var primary: ModelPrimary
     /// The share of the bucket's calls that fail, in percent.
     var bucketFailures: UInt64 = 0
-    private let archive: ModelArchive
+    let archive: ModelArchive
     private var limits: FollowerLimits = FollowerLimits()
     private var followers: [(command: StandbyCommand, job: StandbyFollower)] = []
     /// What the successful promotions have reported.
@@ -64,6 +66,14 @@ final class StandbySite {
                 + (retires ? ", and retires earlier ones" : ""))
     }
 
+    /// Puts an earlier copy in the archive's place, which the primary adopts at once.
+    func setPlaceBack(to copy: ModelArchive.Copy) throws {
+        cluster.world.report("the archive's place goes back")
+        archive.goBack(to: copy)
+        primary.work()
+        try addPoint()
+    }
+
     // MARK: - Following
 
     func startFollower() -> StandbyCommand {
@@ -74,9 +84,9 @@ final class StandbySite {
 
     /// Waits until a running follower has seen the latest whole point applied.
     func awaitLatestPoint() throws(Violation) {
-        let goal = archive.latestWhole?.point.number
+        let goal = archive.latestWhole?.point.time
         var statuses: [StandbyFollower.Status] { followers.filter { !$0.command.isDead }.map(\.job.status) }
-        guard cluster.scripted.run(for: 120_000, until: { statuses.contains { $0.record?.reached?.number == goal } })
+        guard cluster.scripted.run(for: 120_000, until: { statuses.contains { $0.record?.reached?.time == goal } })
         else { throw Violation(.standbysTakeOver, "followers stop before the latest point: \(statuses)") }
         if let refusal = followers.compactMap(\.job.status.refusal).first {
             throw Violation(.standbysTakeOver, "a follower gives up: \(refusal)")
@@ -87,7 +97,23 @@ final class StandbySite {
     /// Checks that the standby has all of the latest whole point, including what has expired by its clock.
     func auditStandby() throws(Violation) {
         try awaitRole(.standby)
-        try audit(of: archive.latestWhole?.point.number).checkStandby()
+        let point = archive.latestWhole.map { StandbyPoint(number: $0.point.number, time: $0.point.time) }
+        try audit(of: point).checkStandby()
+    }
+
+    /// Watches a node's health check for some seconds, and returns the problem with which that ends.
+    func checkHealth(for seconds: Int) throws(Violation) -> String? {
+        let command = StandbyCommand(at: cluster)
+        var health = ArchiveHealth(place: nil)
+        var verdict = ArchiveHealth.Verdict()
+        for _ in 0..<seconds / 2 {
+            let question = ArchiveHealth.question(for: .standby)
+            health.receive(try cluster.result(of: "a health check") { command.apply(question, at: nil, then: $0) })
+            verdict = health.judge(as: .standby, with: [], at: command.time.wall)
+            cluster.scripted.run(for: 2000)
+        }
+        cluster.world.report("the health check finds \(verdict.problems.first?.message ?? "no problem")")
+        return verdict.problems.first?.message
     }
 
     private func follow(as command: StandbyCommand) {
@@ -122,13 +148,13 @@ final class StandbySite {
 
     /// Promotes the cluster, which must succeed, and audits it. Unless another promotion may have been first, it has to
     /// end at the latest whole point.
-    func promoteAndAudit(isFirst: Bool = true) throws(Violation) {
-        let result = try cluster.result(of: "the promotion") { startPromotion(readsArchive: true, then: $0) }
+    func promoteAndAudit(isFirst: Bool = true, readsArchive: Bool = true) throws(Violation) {
+        let result = try cluster.result(of: "the promotion") { startPromotion(readsArchive: readsArchive, then: $0) }
         guard case .success(let outcome) = result,
-            !isFirst || outcome.record.reached?.number == archive.latestWhole?.point.number
+            !isFirst || outcome.record.reached?.time == archive.latestWhole?.point.time
         else { throw Violation(.standbysTakeOver, "a promotion without faults ends with \(result)") }
         try awaitRole(.promoted)
-        var audit = try audit(of: outcome.record.reached?.number)
+        var audit = try audit(of: outcome.record.reached)
         try audit.checkPromoted()
         guard reports.allSatisfy({ $0 == outcome.record }) else {
             throw Violation(.standbysHaveOnePoint, "promotions report different records: \(reports)")
@@ -142,11 +168,11 @@ final class StandbySite {
         }
     }
 
-    private func audit(of point: Int?) throws(Violation) -> StandbyAudit {
-        guard let point, let data = archive.states[point] else {
+    private func audit(of point: StandbyPoint?) throws(Violation) -> StandbyAudit {
+        guard let point, let data = archive.states[point.time] else {
             throw Violation(.standbysHaveOnePoint, "the cluster was promoted without a point")
         }
-        return StandbyAudit(of: cluster, at: point, expecting: data)
+        return StandbyAudit(of: cluster, at: point.number, expecting: data)
     }
 
     private func link(of command: StandbyCommand) -> StandbyLink {

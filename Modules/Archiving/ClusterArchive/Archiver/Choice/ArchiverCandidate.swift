@@ -9,6 +9,14 @@ package struct ArchiverCandidate: ArchiveRecord {
     let turn: UInt64
     /// Its setting `--archive`.
     let place: String
+    /// Its other settings; `nil` if it runs release 0.6.
+    var times: Times?
+
+    /// `--archive-every` and `--archive-keep`, in milliseconds.
+    struct Times: Equatable, Sendable {
+        let interval: Int
+        let retention: Int
+    }
 
     var key: ByteBuffer {
         var bytes = LogbookTag.candidate.key(of: node.high)
@@ -23,7 +31,11 @@ extension ArchiverCandidate {
         bootID = try fields.unpack()
         turn = try fields.unpack()
         place = try fields.unpack()
+        if fields.readableBytes > 0 { times = try Times(interval: fields.unpack(), retention: fields.unpack()) }
     }
 
-    package func encode(fields: inout ByteBuffer) { fields.pack(node.high, node.low, bootID, turn, place) }
+    package func encode(fields: inout ByteBuffer) {
+        fields.pack(node.high, node.low, bootID, turn, place)
+        if let times { fields.pack(times.interval, times.retention) }
+    }
 }

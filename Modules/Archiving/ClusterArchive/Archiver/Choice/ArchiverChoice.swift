@@ -41,6 +41,8 @@ package struct ArchiverChoice: Sendable {
         return first?.node == own.id ? .active : .passive
     }
 
+    func hasMember(_ id: NodeID) -> Bool { members.contains { $0.id == id } }
+
     /// Returns `nil` if the candidate has left, or has started again, perhaps without the setting.
     func member(for candidate: ArchiverCandidate) -> Node? {
         members.first { $0.id == candidate.node && $0.bootID == candidate.bootID }

@@ -14,6 +14,8 @@ package final class ArchiverElection {
     private var candidates: [ArchiverCandidate] = []
     /// When the archiver gives way, if it is stuck until then.
     private var deadline: Instant?
+    /// Until when a retention counts that no candidate has any more.
+    private var retentionEnd: Instant = .zero
 
     package init(
         of archiver: Archiver, choice: @escaping () -> ArchiverChoice,
@@ -22,6 +24,7 @@ package final class ArchiverElection {
         self.archiver = archiver
         self.choice = choice
         self.changed = changed
+        archiver.context.retention = nil
     }
 
     private var context: ArchiverContext { archiver.context }
@@ -33,10 +36,24 @@ package final class ArchiverElection {
             // The archiver reports a logbook that cannot be read.
             guard let read = try? result.get().records(.candidate, as: ArchiverCandidate.self) else { return decide() }
             candidates = read
+            settleRetention()
             let isQueued = read.contains { $0.node == own.id && $0.bootID == own.bootID }
             let givesWay = archiver.isStuck && (deadline ?? .distantFuture) <= context.now
             if !isQueued || givesWay { enqueue(own) } else { decide() }
         }
+    }
+
+    /// The longest retention counts, also that of a member which is down. It counts for a little longer, because a
+    /// member that restarts can be missing from the queue for a moment.
+    private func settleRetention() {
+        let current = choice()
+        let others = candidates.filter { current.hasMember($0.node) && $0.node != current.own?.id }
+        let longest = others.compactMap(\.times).reduce(context.settings.retention) {
+            max($0, .milliseconds($1.retention))
+        }
+        guard longest >= context.retention ?? .zero || retentionEnd <= context.now else { return }
+        context.retention = longest
+        retentionEnd = context.now.advanced(by: context.limits.pauses.upperBound)
     }
 
     /// Also removes former candidates. One that an outdated view removes joins again.
@@ -45,7 +62,10 @@ package final class ArchiverElection {
         var write = LogbookWrite()
         for former in candidates where current.member(for: former) == nil { write.set(former.key, to: nil) }
         let turn = (candidates.map(\.turn).max() ?? 0) &+ 1
-        let last = ArchiverCandidate(node: own.id, bootID: own.bootID, turn: turn, place: context.settings.place)
+        let settings = context.settings
+        let times = ArchiverCandidate.Times(
+            interval: Int(settings.interval.wholeMilliseconds), retention: Int(settings.retention.wholeMilliseconds))
+        let last = ArchiverCandidate(node: own.id, bootID: own.bootID, turn: turn, place: settings.place, times: times)
         write.set(last.key, to: last.packed)
         context.logbook.write(write) { [self] result in
             guard case .success = result else { return decide() }

@@ -14,6 +14,8 @@ struct ArchiveChain {
     private(set) var note: ArchiveNote?
     /// The named backups for the next note.
     private(set) var backups: [NamedBackup] = []
+    /// The lost points for the next note.
+    private(set) var losses: [LostSpan] = []
     /// The gap before the newest point, until a note has it.
     private var gap: WindowGap?
 
@@ -30,6 +32,7 @@ struct ArchiveChain {
         if let time = try rows.records(.confirmation, as: UInt64.self).first { checkpoint.heldUntil = time }
         if let file = stored.note { note = try ArchiveNote(file, codec: codec) }
         backups = note?.backups ?? []
+        losses = note?.losses ?? []
         var bytes = ByteBuffer()
         for piece in rows.values(of: .manifest) { bytes.writeImmutableBuffer(piece) }
         guard bytes.readableBytes > 0 else { return }
@@ -100,11 +103,31 @@ struct ArchiveChain {
         manifest = last
         note = index.note
         backups = note?.backups ?? []
+        losses = note?.losses ?? []
         checkpoint.heldUntil = index.heldUntil(last.point)
+        checkpoint.deletedTables = note?.deletedTables ?? []
         checkpoint.clock = RetentionClock(time: checkpoint.heldUntil)
         checkpoint.whole = RestorableSpan(index.window, isOpen: last.point.isWhole)
         checkpoint.tables = TableSpan.all(in: last) { RestorableSpan(index.window(of: $1), isOpen: $1.isRestorable) }
         try updateNote(from: nil, isDue: true)
+    }
+
+    /// Records which points lack files. If later ones would too, it breaks all parts, and returns `true`.
+    mutating func record(_ findings: PlaceAudit.Findings) -> Bool {
+        losses = findings.losses.bounded
+        guard let manifest, let flawed = findings.lastFlawedPoint, flawed >= manifest.firstNeededPoint else {
+            return false
+        }
+        // The points that were added during the audit count as lost until the next.
+        if findings.end < manifest.point.time {
+            let open: LostSpan? = losses.last?.contains(findings.end) == true ? losses.removeLast() : nil
+            losses.append(LostSpan((open?.first ?? findings.end + 1)...manifest.point.time))
+        }
+        checkpoint.origin = ChangeOrigin()
+        if let whole = checkpoint.whole {
+            checkpoint.whole = findings.lastSoundTime.map { RestorableSpan(first: whole.first, last: $0) }
+        }
+        return true
     }
 
     /// Answers the orders that were made before the newest point began or was confirmed, and drops all other backups.
@@ -133,8 +156,15 @@ struct ArchiveChain {
             next.firstKeptPoint = PlantedBug.retentionForgetsBase.isPlanted ? next.oldestPoint : start.firstNeededPoint
             checkpoint.oldestTime = start.point.time
         }
-        if let new = gap.take() { next.gaps.append(new) }
+        if let new = gap.take() {
+            // A gap after a loss begins with the last point that is sound.
+            next.gaps.removeAll { $0.start >= new.start }
+            next.gaps.append(new)
+        }
         next.gaps.removeAll { $0.end <= checkpoint.oldestTime }
+        losses.removeAll { $0.last < checkpoint.oldestTime }
+        next.losses = losses
+        next.deletedTables = checkpoint.deletedTables.filter { $0.time >= checkpoint.oldestTime }
         if next.gaps.count > WindowGap.limit {
             next.gaps[0].end = next.gaps[1].end
             next.gaps.remove(at: 1)
@@ -142,7 +172,16 @@ struct ArchiveChain {
         guard isDue || next != note else { return }
         next.newest = newest
         next.heldUntil = checkpoint.heldUntil
-        guard next != note || checkpoint.note == nil else { return }
+        if next != note || checkpoint.note == nil { try replaceNote(by: next) }
+    }
+
+    /// Makes a note with a new name, whose put shows whether even a locked bucket takes files.
+    mutating func renewNote() throws(ArchiveFailure) {
+        if let note { try replaceNote(by: note) }
+    }
+
+    private mutating func replaceNote(by contents: ArchiveNote) throws(ArchiveFailure) {
+        var next = contents
         next.serial += 1
         checkpoint.note = try next.file(codec: codec)
         note = next

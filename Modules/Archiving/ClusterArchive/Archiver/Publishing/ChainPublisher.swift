@@ -52,14 +52,14 @@ final class ChainPublisher {
         swap(write, then: next)
     }
 
-    /// Puts the files of a committed chain that are missing or damaged. To test the bucket, it puts all of them.
-    func putBack(_ chain: ArchiveChain, testsBucket: Bool, then next: @escaping ArchiveCompletion<Void>) {
+    /// Puts the files of a committed chain that are missing or damaged.
+    func putBack(_ chain: ArchiveChain, then next: @escaping ArchiveCompletion<Void>) {
         let bucket = context.bucket
         context.scheduler.runEach(of: chain.files[...], then: next) { file, done in
             let found: ArchiveCompletion<ByteBuffer?> = unlessFailed(done) { bytes in
                 if bytes == file.bytes { done(.success(())) } else { bucket.put(file.bytes, as: file.name, then: done) }
             }
-            if testsBucket { found(.success(nil)) } else { bucket.get(file.name, range: nil, then: found) }
+            bucket.get(file.name, range: nil, then: found)
         }
     }
 
@@ -111,7 +111,11 @@ final class ChainPublisher {
         status.overdueAt = min(chain.checkpoint.heldUntil, context.scheduler.time.wall) + patience.wholeMilliseconds
         status.oldestTime = chain.checkpoint.oldestTime
         status.whole = chain.checkpoint.whole
-        status.gapCount = chain.note?.gaps.count ?? 0
+        status.gapCount = (chain.note?.gaps.count ?? 0) + chain.losses.count
+        status.lostTime = chain.losses.reduce(0) {
+            $0 + $1.last - $1.first + UInt64(chain.manifest?.contents.interval ?? 0)
+        }
+        status.interval = context.settings.interval.wholeMilliseconds
         status.storedBytes = chain.checkpoint.storedBytes
         let parts = chain.manifest?.parts ?? []
         status.unfinishedBases = parts.count { $0.base == nil }

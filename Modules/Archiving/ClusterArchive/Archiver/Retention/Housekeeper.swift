@@ -11,6 +11,7 @@ final class Housekeeper {
     /// The start of the window for the next note.
     private(set) var windowStart: WindowStart?
     var storedBytes: Int
+    let losses: LossWatch
     private let context: ArchiverContext
     private var clock: RetentionClock
     private var lastReading: Instant
@@ -24,6 +25,7 @@ final class Housekeeper {
 
     init(of chain: ArchiveChain, in context: ArchiverContext) {
         self.context = context
+        losses = LossWatch(context)
         storedBytes = chain.checkpoint.storedBytes
         clock = chain.checkpoint.clock
         lastReading = context.now
@@ -32,9 +34,10 @@ final class Housekeeper {
     }
 
     var failure: ArchiveFailure? {
-        Chore.allCases.compactMap { failures[$0] }.first.map {
-            ArchiveFailure($0.kind, "old files cannot be removed: \($0)")
-        }
+        losses.trouble
+            ?? Chore.allCases.compactMap { failures[$0] }.first.map {
+                ArchiveFailure($0.kind, "old files cannot be removed: \($0)")
+            }
     }
 
     func stop() { sweep?.isStopped = true }
@@ -44,14 +47,22 @@ final class Housekeeper {
         checkpoint.storedBytes = storedBytes
     }
 
-    /// Begins to delete the files of failed attempts. Those that it leaves go with the point of their number.
+    /// Begins to delete the files of failed attempts. Those that it leaves, such as locked ones, go with the point of their number.
     func discard(_ names: [String]) {
         guard let done = begin(.leftovers) else { return }
-        context.scheduler.runEach(of: names[...], then: done) { self.context.bucket.delete($0, then: $1) }
+        let ended: ArchiveCompletion<Void> = { result in
+            if case .failure(let failure) = result, failure.kind == .inaccessible {
+                done(.success(()))
+            } else {
+                done(result)
+            }
+        }
+        context.scheduler.runEach(of: names[...], then: ended) { self.context.bucket.delete($0, then: $1) }
     }
 
     /// Begins the work that is due, for a chain whose note is in the bucket.
     func tend(_ chain: ArchiveChain) {
+        losses.tend(chain)
         guard var note = chain.note else { return }
         if PlantedBug.filesGoBeforeTheirNote.isPlanted, let windowStart {
             note.firstKeptPoint = windowStart.firstNeededPoint
@@ -83,10 +94,10 @@ final class Housekeeper {
     /// Returns the time at which the window begins. Each step counts, because an archiver may not last until its
     /// second search.
     private func advanceClock() -> UInt64? {
-        guard let time = context.vouchedTime else { return nil }
+        guard let time = context.vouchedTime, let retention = context.retention else { return nil }
         let now = context.now
         let elapsed = exchange(&lastReading, with: now).duration(to: now).wholeMilliseconds
-        return clock.advance(to: time, after: elapsed, retention: context.settings.retention.wholeMilliseconds)
+        return clock.advance(to: time, after: elapsed, retention: retention.wholeMilliseconds)
     }
 
     private func search(

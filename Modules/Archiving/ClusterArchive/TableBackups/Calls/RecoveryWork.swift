@@ -1,4 +1,6 @@
+import Causality
 import DynamoProtocol
+import GroupSnapshots
 import TableEngine
 import TableItems
 
@@ -53,7 +55,14 @@ struct RecoveryWork {
     }
 
     private func describe(_ table: Table, awaitsWindow: Bool) {
-        let answer: (ClosedRange<UInt64>?) -> Void = { call.finish(.recovery(table, window: $0, keptDays: keptDays)) }
+        let answer: (ClosedRange<UInt64>?) -> Void = { exact in
+            let window: ClosedRange<UInt64>? = exact?.toWholeSecond
+            // A write that follows this answer must not be in a point before the window's end.
+            let rest: UInt64 = min(window?.upperBound.since(call.context.scheduler.time.wall) ?? 0, 1000)
+            call.context.scheduler.after(.milliseconds(rest)) {
+                call.finish(.recovery(table, window: window, keptDays: keptDays))
+            }
+        }
         guard table.hasRecovery else { return answer(nil) }
         let read = call.step { (window: ClosedRange<UInt64>?) in
             if window == nil, awaitsWindow { return call.awaitPoint(with: table.schema.id, then: answer) }
@@ -61,4 +70,9 @@ struct RecoveryWork {
         }
         call.logbook.window(ofTable: table.schema.id, then: read)
     }
+}
+
+extension ClosedRange<UInt64> {
+    /// The window with its end rounded up. Some SDKs drop the milliseconds of a time, and would get the point before.
+    var toWholeSecond: ClosedRange<UInt64> { lowerBound...(upperBound + 999) / 1000 * 1000 }
 }

@@ -58,7 +58,8 @@ struct SourceSearch {
         let scope: PointScope = time == nil ? .part(.table(table.id)) : .table(named: table.name)
         // Some SDKs send whole seconds, also if they are given the EarliestRestorableDateTime.
         let firstSecond: UInt64? = window.map { $0.lowerBound - $0.lowerBound % 1000 }
-        let wanted = time == firstSecond ? window?.lowerBound : time
+        let lastSecond: UInt64? = window?.toWholeSecond.upperBound
+        let wanted = time == firstSecond ? window?.lowerBound : time == lastSecond ? window?.upperBound : time
         open { opened in
             ChosenPoint.choose(for: scope, at: wanted, in: opened.archive) { take($0, at: wanted, in: opened.archive) }
         }

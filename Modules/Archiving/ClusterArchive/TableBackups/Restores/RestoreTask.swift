@@ -42,6 +42,8 @@ final class RestoreTask {
             return end(after: .archive(ArchiveFailure(.invalid, "the cluster has adopted another archive")))
         }
         let found = step { [self] (manifest: PointManifest) in
+            // A place that has gone back gives the number to a later point.
+            guard manifest.point.time <= origin.time else { return end(after: .archive(.lostPoint(origin.point))) }
             let opened = PointReader(manifest, in: archive, scratch: context.scratch)
             reader = opened
             opened.prepare([PartSelection(.table(origin.tableID))], then: step { self.fill(from: $0[0]) })
@@ -89,7 +91,7 @@ final class RestoreTask {
         switch isCancelled ? nil : failure {
         case .archive(let reason)?:
             context.note(reason)
-            fail(because: reason.description, mayPass: reason.kind == .unavailable || reason.kind == .inaccessible)
+            fail(because: reason.description, mayPass: [.unavailable, .inaccessible, .absent].contains(reason.kind))
         case .cluster(let reason)?:
             fail(because: reason.description, mayPass: reason.kind == .unavailable || reason.kind == .needsLoad)
         case .cancelled?, nil:

@@ -92,17 +92,7 @@ final class ArchiveInspector {
             return expect(isRepeated, .archivesVerify, "\(name.fileName) appears after point \(points.count)")
         }
         let manifest = try wait { archive.manifest(of: name.number, then: $0) }
-        let reader = PointReader(manifest, in: archive, scratch: MemoryBucket(scheduler: scheduler))
-        let selections = manifest.parts.filter(\.isRestorable).map { PartSelection($0.id) }
-        var state = RestoredState()
-        if !manifest.contents.isCatalogueUnreadable {
-            state.tableNames = manifest.parts.map(\.name).filter { !$0.isEmpty }.sorted()
-        }
-        for source in try wait({ reader.prepare(selections, then: $0) }) {
-            var rows: [ChangedRow] = []
-            while case let batch = try wait(source.read), !batch.isEmpty { rows += batch }
-            try state.add(rows, of: source.part)
-        }
+        let state = try RestoredState(manifest, in: archive, on: scheduler)
         let ended = nodes.times.end(of: name, after: points.last?.manifest.point) ?? now
         for distance in [1, 5000, 10_000] as [UInt64] where distance < name.time {
             ask(archive, for: name.time - distance)

@@ -1,6 +1,7 @@
 import Causality
 import ClusterArchive
 import GroupSnapshots
+import IdealComponents
 import StateMachines
 import TableItems
 
@@ -43,4 +44,21 @@ struct StateClaim {
     let title: String
     let state: RestoredState
     let span: TimeSpan
+}
+
+extension RestoredState {
+    /// Reads all parts that can be restored at a point, in no time.
+    init(_ manifest: PointManifest, in archive: ArchiveReader, on scheduler: IdealScheduler) throws {
+        self.init()
+        let reader = PointReader(manifest, in: archive, scratch: MemoryBucket(scheduler: scheduler))
+        let selections = manifest.parts.filter(\.isRestorable).map { PartSelection($0.id) }
+        if !manifest.contents.isCatalogueUnreadable {
+            tableNames = manifest.parts.map(\.name).filter { !$0.isEmpty }.sorted()
+        }
+        for source in try scheduler.result(of: { reader.prepare(selections, then: $0) }).get() {
+            var rows: [ChangedRow] = []
+            while case let batch = try scheduler.result(of: source.read).get(), !batch.isEmpty { rows += batch }
+            try add(rows, of: source.part)
+        }
+    }
 }
