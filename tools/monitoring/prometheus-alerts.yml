@@ -254,7 +254,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "The archive of {{ $labels.job }} gets no points."
+          summary: "The archive of {{ $labels.job }} gets no whole points."
           description: "Recent writes cannot be restored. toystore status says why."
       # Points are partial until the first copy is complete. Raise the time if that takes longer.
       - alert: ToystoreArchiveStaysPartial
@@ -264,6 +264,12 @@ groups:
         annotations:
           summary: "The points of {{ $labels.job }} have been partial for an hour."
           description: "toystore archive PLACE names what cannot be restored."
+      - alert: ToystoreArchiveHasLostFiles
+        expr: max by (job) (delta(toystore_archive_lost_seconds[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} has lost files, so some times cannot be restored."
+          description: "toystore archive PLACE lists them. Look for a lifecycle rule, or a failing disk."
       # Raise the limit if the primary's --archive-every is above three minutes.
       - alert: ToystoreStandbyFallsBehind
         expr: min by (job) (toystore_standby_lag_seconds) > 300

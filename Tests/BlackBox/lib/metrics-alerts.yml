@@ -305,7 +305,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: j}
             exp_annotations:
-              summary: The archive of j gets no points.
+              summary: The archive of j gets no whole points.
               description: Recent writes cannot be restored. toystore status says why.
   - name: partial points raise an alert after a while, unless a node knows better
     interval: 1m
@@ -322,6 +322,20 @@ tests:
             exp_annotations:
               summary: The points of j have been partial for an hour.
               description: toystore archive PLACE names what cannot be restored.
+  - name: lost files of an archive raise an alert for an hour, and not for as long as the window has them
+    interval: 1m
+    input_series:
+      - {series: 'toystore_archive_lost_seconds{job="j",instance="n1"}', values: 0x10 600x90}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ToystoreArchiveHasLostFiles, exp_alerts: []}
+      - eval_time: 12m
+        alertname: ToystoreArchiveHasLostFiles
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j}
+            exp_annotations:
+              summary: The archive of j has lost files, so some times cannot be restored.
+              description: toystore archive PLACE lists them. Look for a lifecycle rule, or a failing disk.
+      - {eval_time: 80m, alertname: ToystoreArchiveHasLostFiles, exp_alerts: []}
   - name: the lag of a standby raises an alert after a while, unless a node knows better
     interval: 1m
     input_series:

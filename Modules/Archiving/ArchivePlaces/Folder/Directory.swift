@@ -44,20 +44,26 @@ struct Directory: Hashable, Sendable {
     }
 
     /// Returns the plain names, in any order. It does not look at the files, which on NFS may cost a round trip each.
-    func names() throws(StorageFailure) -> [String] {
+    func names() throws(StorageFailure) -> [String] { try names(after: "").names }
+
+    /// Returns those after a name, and the number of all entries. It makes no string of the others.
+    func names(after last: String) throws(StorageFailure) -> (names: [String], entryCount: Int) {
         guard let stream = opendir(path) else { throw PosixFileSystem.failure(errno, "list", path) }
         defer { closedir(stream) }
         var names: [String] = []
+        var entryCount = 0
         while true {
             errno = 0
             guard let entry = readdir(stream) else { break }
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+            entryCount += 1
+            let name: String? = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
+                guard let text = bytes.assumingMemoryBound(to: CChar.self).baseAddress, strcmp(text, last) > 0 else { return nil }
+                return String(cString: text)
             }
-            if FileRules.isPlain(name) { names.append(name) }
+            if let name, FileRules.isPlain(name) { names.append(name) }
         }
         guard errno == 0 else { throw PosixFileSystem.failure(errno, "list", path) }
-        return names
+        return (names, entryCount)
     }
 
     /// Returns the size of a regular file, and `nil` for anything else.

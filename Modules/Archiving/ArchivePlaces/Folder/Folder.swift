@@ -62,10 +62,12 @@ final class Folder: Sendable {
     func list(_ folder: String, after last: String?) throws -> [BucketFile] {
         let directory = Directory(path: root[folder])
         guard try exists(root), try exists(directory) else { return [] }
-        let names = try directory.names().map { "\(folder)/\($0)" }
-        let limit = max(Self.smallestPage, names.count / Self.mostPages + 1)
+        let prefix = folder + "/"
+        let start: String? = last.flatMap { $0.hasPrefix(prefix) ? String($0.dropFirst(prefix.count)) : nil }
+        let (names, entryCount) = try directory.names(after: start ?? "")
+        let limit = max(Self.smallestPage, entryCount / Self.mostPages + 1)
         var page: [BucketFile] = []
-        for name in names.filter({ $0 > last ?? "" }).sorted() where page.count < limit {
+        for name in names.map({ prefix + $0 }).sorted() where page.count < limit && name > last ?? "" {
             if let byteCount = try root.byteCount(of: name) {
                 page.append(BucketFile(name: name, byteCount: byteCount))
             }
