@@ -57,7 +57,9 @@ struct Directory: Hashable, Sendable {
             guard let entry = readdir(stream) else { break }
             entryCount += 1
             let name: String? = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                guard let text = bytes.assumingMemoryBound(to: CChar.self).baseAddress, strcmp(text, last) > 0 else { return nil }
+                guard let text = bytes.assumingMemoryBound(to: CChar.self).baseAddress, strcmp(text, last) > 0 else {
+                    return nil
+                }
                 return String(cString: text)
             }
             if let name, FileRules.isPlain(name) { names.append(name) }

@@ -63,6 +63,8 @@ final class ControlRunner: @unchecked Sendable {
     var acceptsWrites = false
     /// What the `ArchiveWatch` has last found.
     var archiveProblems: [HealthProblem] = []
+    /// What the `NextStartWatch` has last found.
+    var startProblems: [HealthProblem] = []
 
     init(
         machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
@@ -248,7 +250,7 @@ final class ControlRunner: @unchecked Sendable {
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
         statistics.problems? += groups?.upkeep.problems ?? []
-        statistics.problems? += archiveProblems
+        statistics.problems? += archiveProblems + startProblems
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

@@ -94,8 +94,11 @@ struct NodeAssembly {
             dialer: dialer, shards: shards, groups: groups, datagrams: datagrams,
             seeds: GossipSeeds(configuration.seeds),
             inventory: inventory, randomSeed: generator.next())
+        let nextStart = NextStartWatch(configuration, name: name, logger: observers.log?.logger)
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             storage.tick()
+            nextStart.tick(beside: storage)
+            control.startProblems = nextStart.problems
             backups.tick()
             service.archiveWatch.tick(at: service)
         }

@@ -219,6 +219,11 @@ final class StorageRunner: Sendable {
         }
     }
 
+    /// Refuses all writes until the next start.
+    func stopWriting(because reason: StorageFailure) {
+        change { _, _ in self.writer.stopWriting(because: reason) }
+    }
+
     /// Tells the store that all records which it may have lost were restored, as far as other holders have them.
     func endRepair() {
         change { _, _ in self.writer.endRepair() }

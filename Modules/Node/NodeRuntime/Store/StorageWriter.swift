@@ -19,6 +19,8 @@ final class StorageWriter: @unchecked Sendable {
     private var unmeasuredBytes: Int = 0
     private var tickCount: Int = 0
     private let lastMemory: Mutex<ProcessMemory?> = Mutex(nil)
+    /// Why it has stopped writing for good.
+    private var halt: StorageFailure?
     private let lastFailure = Mutex<StorageFailure?>(nil)
     /// Damage that was found before ``whenDamaged(_:)`` was called.
     private var damage: [SegmentDamage] = []
@@ -88,6 +90,13 @@ final class StorageWriter: @unchecked Sendable {
         report()
     }
 
+    func stopWriting(because reason: StorageFailure) {
+        (engine as? LogEngine)?.stopWriting()
+        halt = reason
+        observations.emit(.rejectsWrites(reason))
+        report()
+    }
+
     func endRepair() {
         maintenance.repairEnded()
         do throws(StorageFailure) {
@@ -121,7 +130,7 @@ final class StorageWriter: @unchecked Sendable {
     }
 
     private func report() {
-        lastFailure.withLock { $0 = maintenance.failing }
+        lastFailure.withLock { $0 = halt ?? maintenance.failing }
         observations.drain { observation in
             if case .damaged(let files) = observation {
                 if let damageHandler { damageHandler(files) } else { damage += files }

@@ -125,6 +125,12 @@ public final class LogEngine: StorageEngine {
     /// The size of a segment (``StorageEngine/batchByteLimit``).
     public var batchByteLimit: Int { configuration.segmentByteCount }
 
+    /// Refuses all further writes, and changes no file any more, because the directory is not this engine's now.
+    package func stopWriting() {
+        writer.withLock { $0.isReadOnly = true }
+        catalog.withLock { $0.isReadOnly = true }
+    }
+
     /// The current counts and sizes of the engine.
     public var statistics: StorageStatistics {
         catalog.withLock { $0.statistics }
