@@ -52,6 +52,21 @@ import Testing
         #expect(copy.skipped == streams.written)
     }
 
+    @Test func `an interruption halves the batch, but skips nothing`() {
+        let copy = TriggerCopy(on: streams) { $0.attemptLimit = 1 }
+        copy.function.finish = { _ in .interrupted("") }
+        streams.run(20)
+        #expect(copy.batches.prefix(4) == [[0, 1, 2, 3], [0, 1], [0], [0]] && copy.batches.count < 14)
+        #expect(copy.skipped.isEmpty)
+    }
+
+    @Test func `skips in a row slow down`() {
+        let copy = TriggerCopy(on: streams) { ($0.attemptLimit, $0.batchSize) = (1, 1) }
+        copy.function.finish = { _ in .failed("") }
+        streams.run(1)
+        #expect((2...3).contains(copy.skipped.count))
+    }
+
     @Test func `each record has its own attempts`() {
         let copy = TriggerCopy(on: streams) { ($0.attemptLimit, $0.batchSize) = (2, 1) }
         copy.answer(.failed(""), .returned(failures: []), .failed(""))

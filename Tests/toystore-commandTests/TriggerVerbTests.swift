@@ -83,6 +83,24 @@ private struct RefusingEndpoint: StreamEndpoint {
         }
     }
 
+    @Test(arguments: [
+        #"{"errorMessage": "boom", "errorType": "RuntimeError", "stackTrace": []}"#,
+        "Task timed out after 3.00 seconds",
+        "START RequestId: 1\n{\"errorMessage\":\"\",\"errorType\":\"E\"}\n",
+        "null{\n    \"StatusCode\": 200,\n    \"FunctionError\": \"Unhandled\"\n}\n",
+    ])
+    func `a command that prints Lambda's error has failed, whatever its exit status is`(_ output: String) {
+        #expect(isFailure(LambdaFormat.outcome(of: Array(output.utf8))))
+        let item = #"{"Records":[{"NewImage":{"errorType":{"S":"E"},"errorMessage":{"S":""}}}]}"#
+        #expect(LambdaFormat.outcome(of: Array(item.utf8)) == Self.success)
+    }
+
+    @Test(arguments: [308, 401, 404, 502, 504] as [UInt])
+    func `a gateway's own answer is neither a success nor an attempt`(status: UInt) {
+        let outcome = LambdaFormat.outcome(ofStatus: status, hasFunctionError: false, body: Array("<html>".utf8))
+        #expect(outcome != Self.success && !isFailure(outcome))
+    }
+
     @Test func `a response fails by its status or by an emulator's error, and throttling is not an attempt`() {
         func outcome(_ status: UInt, _ body: String = "", hasError: Bool = false) -> DeliveryOutcome {
             LambdaFormat.outcome(ofStatus: status, hasFunctionError: hasError, body: Array(body.utf8))
@@ -90,7 +108,9 @@ private struct RefusingEndpoint: StreamEndpoint {
         #expect(outcome(204) == Self.success)
         #expect(outcome(429) == .unavailable("it has responded with the status 429"))
         let errors: [String] = [#"{"errorType":"E","errorMessage":""}"#, "Task timed out after 3.00 seconds"]
-        for failure in [outcome(302), outcome(500), outcome(200, hasError: true)] + errors.map({ outcome(200, $0) }) {
+        for failure in [outcome(400), outcome(500), outcome(502, errors[0]), outcome(200, hasError: true)]
+            + errors.map({ outcome(200, $0) })
+        {
             #expect(isFailure(failure))
         }
     }

@@ -7,6 +7,9 @@ import TableTriggers
 
 /// Runs a command for each batch. Only its standard input has the event.
 final class CommandFunction: FunctionPort {
+    /// `EX_TEMPFAIL` of sysexits.h.
+    private static let temporaryFailure: Int32 = 75
+
     private let arguments: [[UInt8]]
     private let grace: Duration
     private let log: TriggerLog
@@ -53,6 +56,8 @@ final class CommandFunction: FunctionPort {
         }
         switch keeper.wait() {
         case _ where isTooLong, .exited(0): return LambdaFormat.outcome(of: output)
+        case .exited(temporaryFailure):
+            return .unavailable("it has exited with the status \(temporaryFailure), a temporary failure")
         case .exited(let status): return .failed("it has exited with the status \(status)")
         case .signalled(let signal): return .failed("it was ended by the signal \(signal)")
         case .overdue: return .overdue

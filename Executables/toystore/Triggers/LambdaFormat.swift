@@ -23,9 +23,11 @@ enum LambdaFormat {
         return Array(JSONSlice(members: [("Records", list)]).bytes) + [UInt8(ascii: "\n")]
     }
 
-    /// Judges the output of a function that has returned. It need not be JSON, unless it has a list of failures.
+    /// Judges the output of a function that has returned. It need not be JSON, unless it has a list of failures. Lambda's
+    /// tools print the error of a function, and exit with 0.
     static func outcome(of output: [UInt8]) -> DeliveryOutcome {
         guard output.count <= responseByteLimit else { return .failed("its output has more than 6 MiB") }
+        guard !reportsError(output) else { return .failed("it has reported an error\(excerpt(of: output))") }
         let response: JSONSlice = JSONSlice(bytes: output[...])
         guard let members = response.members else {
             // The bare name may come from an item that the function has printed.
@@ -46,16 +48,34 @@ enum LambdaFormat {
 
     /// Judges an HTTP response. Lambda's emulator gives a failed function the status 200, and not always the header.
     static func outcome(ofStatus status: UInt, hasFunctionError: Bool, body: [UInt8]) -> DeliveryOutcome {
-        let excerpt: String = body.isEmpty ? "" : ": " + String(decoding: body.prefix(200), as: UTF8.self)
-        let reason: String = "it has responded with the status \(status)\(excerpt)"
-        guard (200..<300).contains(status) else {
-            return status == 429 || status == 503 ? .unavailable(reason) : .failed(reason)
+        let reason: String = "it has responded with the status \(status)\(excerpt(of: body))"
+        switch status {
+        case 200..<300:
+            return hasFunctionError ? .failed("it has reported an error\(excerpt(of: body))") : outcome(of: body)
+        case 429, 503: return .unavailable(reason)
+        case _ where hasFunctionError || reportsError(body): return .failed(reason)
+        // A gateway answers these by itself.
+        case 300..<400, 401, 403, 404, 405, 407: return .unavailable(reason)
+        case 408, 502, 504: return .interrupted(reason)
+        default: return .failed(reason)
         }
-        let response: JSONSlice = JSONSlice(bytes: body[...])
-        let isError: Bool =
-            hasFunctionError || body.starts(with: "Task timed out after ".utf8)
-            || ["errorType", "errorMessage"].allSatisfy { response[$0]?.string != nil }
-        return isError ? .failed("it has reported an error\(excerpt)") : outcome(of: body)
+    }
+
+    private static func excerpt(of output: [UInt8]) -> String {
+        output.isEmpty ? "" : ": " + String(decoding: output.prefix(200), as: UTF8.self)
+    }
+
+    /// Returns whether an output is Lambda's error, or has that as a line. `aws lambda invoke` adds a `FunctionError`.
+    private static func reportsError(_ output: [UInt8]) -> Bool {
+        guard ["errorType", "FunctionError", "Task timed"].contains(where: { output.firstRange(of: $0.utf8) != nil })
+        else { return false }
+        let lines: [ArraySlice<UInt8>] = output.split(separator: UInt8(ascii: "\n"))
+        return ([output[...]] + lines).contains { text in
+            let object: JSONSlice = JSONSlice(bytes: text)
+            return text.starts(with: "Task timed out after ".utf8) || object["FunctionError"]?.string != nil
+                || ["errorType", "errorMessage"].allSatisfy { object[$0]?.string != nil }
+                || text.drop { $0 == UInt8(ascii: " ") }.starts(with: #""FunctionError": "Unhandled""#.utf8)
+        }
     }
 
     /// Removes what differs between languages and encodings, so that no spelling of a failure passes for a success.

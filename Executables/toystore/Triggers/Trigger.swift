@@ -16,7 +16,8 @@ struct Trigger: Verb {
             and in order. The cluster keeps the position under the name. A new name begins with the oldest record. Of \
             several copies with one name, one works and the others wait.
 
-            A batch is repeated unless the exit status is 0, or the HTTP status is 2xx. If the output is a JSON object \
+            A batch is repeated unless the exit status is 0 or the HTTP status is 2xx, and the output is not \
+            Lambda's error with errorType and errorMessage. If the output is a JSON object \
             with batchItemFailures, the batch is repeated from the first record that it names.
 
             The lag, failures, and all records that are not delivered are reported on the standard error; with --json, \

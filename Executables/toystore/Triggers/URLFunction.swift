@@ -97,8 +97,11 @@ private final class EventPost: ChannelInboundHandler {
     }
 
     private func fail(_ reason: String) {
+        guard isSent else { return finish(.unavailable("it cannot be reached: \(reason)")) }
+        // A relay takes the connection even if the function is down.
         finish(
-            isSent ? .failed("its response is incomplete: \(reason)") : .unavailable("it cannot be reached: \(reason)"))
+            head == nil
+                ? .interrupted("it has not responded: \(reason)") : .failed("its response is incomplete: \(reason)"))
     }
 
     private func finish(_ outcome: DeliveryOutcome) {

@@ -68,6 +68,8 @@ package enum DeliveryOutcome: Equatable, Sendable {
     case failed(String)
     /// A failure that the records cannot have caused. It does not count as an attempt.
     case unavailable(String)
+    /// A failure on the way, which an outage causes as well as a crash. It halves the batch, but is not an attempt.
+    case interrupted(String)
     /// It was ended at its deadline.
     case overdue
 }

@@ -14,6 +14,8 @@ struct Retries {
     private(set) var batchSize: Int
     /// The failures since the last progress, without those that have halved the batch.
     private(set) var failures: Int = 0
+    /// The records that were given up since the last one that was done.
+    private(set) var skips: Int = 0
     private var suspect: TriggerPosition?
     private var attempts: Int = 0
 
@@ -27,13 +29,17 @@ struct Retries {
                 return fail(batch, "its batchItemFailures name a record that is not in the batch")
             }
             guard let first = batch.firstIndex(where: { failed.contains($0.position.record) }) else {
-                (batchSize, failures) = (min(2 * batchSize, settings.batchSize), 0)
+                (batchSize, failures, skips) = (min(2 * batchSize, settings.batchSize), 0, 0)
                 return Verdict(done: batch.count)
             }
             if PlantedBug.triggerSkipsFailedItem.isPlanted { return Verdict(done: first + 1) }
             return blame(first, in: batch, "it has named the record in batchItemFailures")
         case .failed(let reason): return fail(batch, reason)
         case .overdue: return fail(batch, "it has not finished within its timeout")
+        case .interrupted(let reason):
+            batchSize = (batch.count + 1) / 2
+            if batch.count == 1 { failures += 1 }
+            return Verdict(failure: reason)
         case .unavailable(let reason):
             failures += 1
             return Verdict(failure: reason)
@@ -49,6 +55,8 @@ struct Retries {
         if suspect != batch[index].position { (suspect, attempts, failures) = (batch[index].position, 0, 0) }
         attempts += 1
         failures += 1
-        return Verdict(done: index, failure: reason, givesUp: attempts >= settings.attemptLimit ?? .max)
+        let givesUp: Bool = attempts >= settings.attemptLimit ?? .max
+        skips = (index > 0 ? 0 : skips) + (givesUp ? 1 : 0)
+        return Verdict(done: index, failure: reason, givesUp: givesUp)
     }
 }

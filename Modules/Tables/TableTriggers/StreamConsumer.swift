@@ -70,8 +70,10 @@ final class StreamConsumer {
         guard let reason = verdict.failure else { return lease.save { self.read(at: page.next) } }
         let record: TriggerRecord = page.records[verdict.done]
         context.report(.deliveryFailed(first: record.position, reason: reason))
-        // A skip waits too: the signal that stops the trigger may have reached the command first.
-        let pause = context.pause(afterFailures: verdict.givesUp ? 1 : retries.failures, atMost: Self.longestRetryPause)
+        // A skip waits too: the signal that stops the trigger may have reached the command first. Skips in a row wait
+        // ever longer, because they suggest an outage.
+        let pause = context.pause(
+            afterFailures: verdict.givesUp ? retries.skips : retries.failures, atMost: Self.longestRetryPause)
         let resume: () -> Void = { [self] in
             after(pause) { verdict.givesUp ? self.jump(to: record.position, saying: .skipped(record)) : self.read() }
         }
