@@ -81,6 +81,21 @@ import Testing
         #expect(atomic.send("INFO replication").contains("role:slave|"))
     }
 
+    @Test func `a Sentinel that is down still counts, until another node has its address`() throws {
+        let client = try connect()
+        watch.adopt(.whole)
+        watch.choose(from: [otherID: other, .zero: watch.own], isSettled: true)
+        watch.choose(from: [.zero: watch.own], isSettled: true)
+        #expect(client.send("SENTINEL MASTER m").contains("num-other-sentinels|$1|1|"))
+        #expect(client.send("SENTINEL SENTINELS m").contains("|s_down,sentinel|"))
+        #expect(client.send("SENTINEL CKQUORUM m").hasPrefix("+OK 1 usable"))
+        #expect(client.send("SENTINEL MYID").contains("|\(NodeID.zero)|"))
+        watch.choose(from: [NodeID(high: 8, low: 8): other, .zero: watch.own], isSettled: true)
+        #expect(client.send("SENTINEL SENTINELS m").hasPrefix("*1|") && !client.send("SENTINEL SENTINELS m").contains("s_down"))
+        watch.choose(from: [:], isSettled: true)
+        #expect(client.send("SENTINEL CKQUORUM m").hasPrefix("-NOQUORUM"))
+    }
+
     @Test func `a master that is lost is no longer named`() throws {
         watch.choose(from: [otherID: other], isSettled: true)
         watch.choose(from: [:], isSettled: true)

@@ -104,7 +104,7 @@ public final class RedisAPI: Sendable {
     /// The kind of server, as `HELLO` and `INFO` name it.
     var mode: String { configuration.isSentinel ? "sentinel" : "standalone" }
 
-    /// Whether this is the atomic port of a node that reaches too few members to serve it.
+    /// Whether this is the atomic port of a node that cannot serve it: it reaches too few members, or is in a standby.
     var isCutOff: Bool { atomic != nil && configuration.failover?.own.fitness == .cutOff }
 
     /// Creates a server for this interface.

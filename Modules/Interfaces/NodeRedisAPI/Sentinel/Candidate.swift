@@ -7,7 +7,7 @@ import StateMachines
 struct Candidate: Equatable, Sendable {
     /// How well a node can serve, from worst to best.
     enum Fitness: Int, Sendable {
-        /// It reaches too few members.
+        /// It reaches too few members, or its cluster is a standby.
         case cutOff
         /// It fails `/readyz`, has stalled, or stops.
         case unready

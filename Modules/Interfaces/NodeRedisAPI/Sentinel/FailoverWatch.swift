@@ -105,7 +105,7 @@ package final class FailoverWatch: Service {
         let judged = try? await Candidate.Fitness(gate.answer(to: NodeCall<Readiness>.readiness(), in: Self.context)) {
             try await gate.answer(to: NodeCall<ClusterStatus>.knownStatus(), in: Self.context)
         }
-        let fitness = judged ?? .unready
+        let fitness = gate.isStandby() ? .cutOff : judged ?? .unready
         adopt(fitness)
         return fitness
     }

@@ -19,6 +19,9 @@ struct MasterChoice: Sendable {
     /// `nil` if no member is known that can serve.
     private(set) var master: Candidate?
     private(set) var candidates: [NodeID: Candidate] = [:]
+    /// The members with a Sentinel that have ever answered, one for each address. Redis's Sentinels do not forget one
+    /// that is down either, and `min_other_sentinels` counts on that.
+    private(set) var sentinels: [NodeID: Candidate] = [:]
     /// The master, or else the last one.
     private(set) var lastNamed: Endpoint?
     private var pollCount: Int = 0
@@ -39,6 +42,9 @@ struct MasterChoice: Sendable {
         let best = serving.min { rank(of: $0.value, id: $0.key) < rank(of: $1.value, id: $1.key) }
         let previous = master
         candidates = answers
+        let addresses = Set(answers.values.map(\.endpoint))
+        sentinels = sentinels.filter { !addresses.contains($0.value.endpoint) }
+            .merging(answers.filter { $0.value.sentinelPort != 0 }) { $1 }
         master = best?.value
         guard let new = master?.endpoint else { return nil }
         guard new != previous?.endpoint else {

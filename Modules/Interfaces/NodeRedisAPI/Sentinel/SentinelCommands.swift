@@ -10,7 +10,7 @@ struct SentinelCommands {
         .ping, .echo, .hello, .auth, .client, .quit, .reset, .subscribe, .psubscribe, .unsubscribe, .punsubscribe,
     ]
     private static let subcommands: [String] = [
-        "get-master-addr-by-name", "master", "masters", "replicas", "sentinels", "slaves",
+        "ckquorum", "get-master-addr-by-name", "master", "masters", "myid", "replicas", "sentinels", "slaves",
     ]
 
     private let api: RedisAPI
@@ -58,7 +58,13 @@ struct SentinelCommands {
             return masterEntry
         case ("sentinels", 3) where isKnown:
             return .array(otherSentinels)
-        case ("master", 3), ("sentinels", 3), ("replicas", 3), ("slaves", 3):
+        case ("myid", 2):
+            return .string(choice.sentinels.first { $0.value.endpoint == own.endpoint }?.key.description ?? "")
+        case ("ckquorum", 3) where isKnown:
+            guard choice.master != nil else { return .error("NOQUORUM this Sentinel reaches no node that can serve") }
+            let count = choice.candidates.count { $0.value.sentinelPort != 0 }
+            return .status("OK \(count) usable Sentinels. Quorum and failover authorization can be reached")
+        case ("ckquorum", 3), ("master", 3), ("sentinels", 3), ("replicas", 3), ("slaves", 3):
             guard isKnown else { throw CommandError("No such master with that name") }
             // Some clients check that a replica says so in ROLE, which a member that serves does not.
             return .array([])
@@ -80,11 +86,11 @@ struct SentinelCommands {
     }
 
     private var otherSentinels: [Reply] {
-        let others = choice.candidates.filter { $0.value.sentinelPort != 0 && $0.value.endpoint != own.endpoint }
+        let others = choice.sentinels.filter { $0.value.endpoint != own.endpoint }
         return others.sorted { $0.key < $1.key }.map { id, member in
             Self.entry([
                 "name": "\(id)", "ip": member.endpoint.host, "port": "\(member.sentinelPort)", "runid": "\(id)",
-                "flags": "sentinel",
+                "flags": choice.candidates[id] == nil ? "s_down,sentinel" : "sentinel",
             ])
         }
     }
