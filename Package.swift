@@ -401,7 +401,7 @@ let package = Package(
             "GroupKinds", in: "Node",
             [
                 "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "GroupSnapshots",
-                "RedisCommands", "ClusterArchive",
+                "RedisCommands", "ClusterArchive", "Storage",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),

@@ -30,6 +30,7 @@ struct LoadReport {
         var p99Microseconds: Int?
         var keys: Int?
         var diskBytes: Int?
+        var freeBytes: Int?
         var hintsPending: Int?
     }
 
@@ -83,10 +84,10 @@ struct LoadReport {
         let taken: Int = (head + usage).count { $0 == "\n" }
         let free = lines - taken - (unreported > 0 ? 3 : 2)
         let room = max(1, entries.count <= free ? free : free - 1)
-        var table = Table(columns: [.left, .left] + Array(repeating: .right, count: 8))
+        var table = Table(columns: [.left, .left] + Array(repeating: .right, count: 9))
         table.add(
-            header: ["NAME", "STATE", "GETS/S", "PUTS/S", "FAILS/S", "P50", "P99", "KEYS", "DISK", "HINTS"],
-            optional: ["HINTS", "DISK", "KEYS", "P50"])
+            header: ["NAME", "STATE", "GETS/S", "PUTS/S", "FAILS/S", "P50", "P99", "KEYS", "DISK", "FREE", "HINTS"],
+            optional: ["HINTS", "FREE", "DISK", "KEYS", "P50"])
         for (member, row) in entries.prefix(room) {
             var styles = [1: member.style]
             if row.failuresPerSecond ?? 0 > 0 { styles[4] = .bad }
@@ -95,6 +96,7 @@ struct LoadReport {
             let stored: [String?] = [
                 row.keys.map { Quantity.count(UInt64(clamping: $0)) },
                 row.diskBytes.map { Quantity.bytes(UInt64(clamping: $0)) },
+                row.freeBytes.map { Quantity.bytes(UInt64(clamping: $0)) },
                 row.hintsPending.map { Quantity.count(UInt64(clamping: $0)) },
             ]
             let figures: [String?] = rates + latencies + stored
@@ -126,6 +128,7 @@ extension LoadReport.Row {
         self.init(id: member.id, name: member.name, state: member.state, reachable: member.reachable)
         guard member.answered else { return }
         (keys, diskBytes, hintsPending) = (member.keys, member.diskBytes, member.hintsPending)
+        freeBytes = member.freeBytes
         guard let load = member.load else { return }
         (p50Microseconds, p99Microseconds) = (load.p50Microseconds, load.p99Microseconds)
         // The counts begin at 0 when a member restarts.

@@ -41,13 +41,14 @@ struct StatusReport {
     private func members(for screen: Screen) -> String {
         let columns: [Table.Alignment] = [.left, .left, .left, .right, .right, .right, .right, .right, .left]
         let hasZones = isWide || present.contains { !$0.zone.isEmpty }
-        let further = (hasZones ? ["ZONE"] : []) + (isWide ? ["ID"] : [])
+        let further = (hasZones ? ["ZONE"] : []) + (isWide ? ["ID", "FREE"] : [])
         var table = Table(columns: columns + further.map { _ in .left })
         table.add(
             header: ["NAME", "ADDRESS", "STATE", "OWNED", "HELD", "KEYS", "BYTES", "HINTS", "VERSION"] + further,
             optional: ["VERSION", "HELD", "ADDRESS", "ZONE", "OWNED", "HINTS", "BYTES"])
         let shown = (isWide ? status.members : present).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         for member in shown {
+            let free: String = member.freeBytes.map { Quantity.bytes(UInt64(clamping: $0)) } ?? "-"
             table.add(
                 [
                     member.name + (member.id == status.`self` ? " *" : ""), member.address, status.state(of: member),
@@ -56,7 +57,7 @@ struct StatusReport {
                     member.answered ? Quantity.bytes(UInt64(clamping: member.bytes)) : "-",
                     member.answered ? count(member.hintsPending) : "-",
                     member.version,
-                ] + [member.zone, member.id].prefix(further.count), styles: [2: member.style])
+                ] + [member.zone, member.id, free].prefix(further.count), styles: [2: member.style])
         }
         return table.text(for: screen) + (shown.contains { $0.id == status.`self` } ? "* answered this request\n" : "")
     }

@@ -91,7 +91,9 @@ import Testing
         #expect(client.send("SENTINEL CKQUORUM m").hasPrefix("+OK 1 usable"))
         #expect(client.send("SENTINEL MYID").contains("|\(NodeID.zero)|"))
         watch.choose(from: [NodeID(high: 8, low: 8): other, .zero: watch.own], isSettled: true)
-        #expect(client.send("SENTINEL SENTINELS m").hasPrefix("*1|") && !client.send("SENTINEL SENTINELS m").contains("s_down"))
+        #expect(
+            client.send("SENTINEL SENTINELS m").hasPrefix("*1|")
+                && !client.send("SENTINEL SENTINELS m").contains("s_down"))
         watch.choose(from: [:], isSettled: true)
         #expect(client.send("SENTINEL CKQUORUM m").hasPrefix("-NOQUORUM"))
     }

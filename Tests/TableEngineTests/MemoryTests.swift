@@ -51,7 +51,7 @@ private final class SmallNode {
                 switch effect {
                 case .reply(let outcome, let client):
                     if case .success(.performed(_, let own)) = outcome { results[Int(client)] = own }
-                case .reportCollision, .reportShards, .endVisit: Issue.record("\(effect)")
+                case .reportCollision, .reportShards, .reportTriggers, .endVisit: Issue.record("\(effect)")
                 case .perform(let request, let group, let call):
                     sent += request.program.readableBytes
                     stepCount += 1

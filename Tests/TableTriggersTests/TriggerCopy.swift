@@ -1,5 +1,6 @@
 import GroupSnapshots
 import IdealComponents
+import TableEngine
 import TableTriggers
 
 /// A running copy of a trigger, and what it has done. Records are given by the numbers of their writes.

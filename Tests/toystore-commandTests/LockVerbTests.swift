@@ -23,7 +23,7 @@ import Testing
         try await StoringNode.run { node in
             node.refuse(with: .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
             let waiter = Task { await node.toystore("lock", "a", "-w", "10m", "--", "false") }
-            while node.requests.count <= BulkClient.pauses.count + 2 { try await Task.sleep(for: .milliseconds(20)) }
+            while node.requests.count <= RetryPolicy.pauses.count + 2 { try await Task.sleep(for: .milliseconds(20)) }
             waiter.cancel()
             #expect(await waiter.value.complaint.contains("which members are missing. The wait goes on."))
         }

@@ -1,3 +1,4 @@
+import TableEngine
 import TableTriggers
 import Testing
 

@@ -86,6 +86,8 @@ spec:
             - name: TOYSTORE_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            # A pod that has lost its volume takes its predecessor's place, instead of becoming one more member.
+            - {name: TOYSTORE_REPLACE, value: "$(TOYSTORE_NAME)"}
             # Not the pod's name in DNS: for some seconds after a restart, that has the address of its predecessor.
             - name: TOYSTORE_ADVERTISE
               valueFrom:
@@ -112,6 +114,12 @@ spec:
                 $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE).svc,
                 $(TOYSTORE_NAME).toystore-peers.$(NAMESPACE).svc.cluster.local
             - {name: TOYSTORE_LOG_FORMAT, value: json}
+            # Job queues retry in an outage, as they do with Redis.
+            - {name: TOYSTORE_REDIS_OUTAGE, value: reconnect}
+          # The node sizes itself by the limit on its memory. The Operator's Guide says how much your keys need.
+          resources:
+            requests: {cpu: "1", memory: 2Gi}
+            limits: {memory: 2Gi}
           # There is no liveness probe: HTTP opens only after the node has found its seeds and read its log.
           # /readyz needs neither TLS nor a login.
           readinessProbe:

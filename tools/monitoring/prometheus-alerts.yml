@@ -135,6 +135,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full, or has failed."
           description: "Its /readyz and its log say what to do."
+      - alert: ToystoreDiskFillsUp
+        expr: predict_linear(toystore_storage_free_bytes[1h], 4 * 3600) < 0 and toystore_storage_free_bytes < toystore_storage_disk_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "At its present rate, the disk of {{ $labels.instance }} is full within four hours."
+          description: "Delete data, enlarge the disk, or add members."
       - alert: ToystoreDiskIsTooSlow
         expr: rate(toystore_storage_rejected_operations_total[5m]) > 0
         for: 10m
@@ -213,6 +220,19 @@ groups:
         annotations:
           summary: "Changes of {{ $labels.table }} wait for its stream, so its writes may be throttled."
           description: "Look at toystore status --check, and at toystore streams."
+      - alert: ToystoreTriggerFallsBehind
+        expr: max by (job, table, trigger) (toystore_trigger_lag_seconds) > 600
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The trigger {{ $labels.trigger }} of {{ $labels.table }} is more than ten minutes behind."
+          description: "Start it, or look at its output. Its records are dropped after 24 hours."
+      - alert: ToystoreTriggerHasGap
+        expr: max by (job, table, trigger) (toystore_trigger_gaps) > max by (job, table, trigger) (toystore_trigger_gaps offset 1h) or max by (job, table, trigger) (delta(toystore_trigger_gaps[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The trigger {{ $labels.trigger }} of {{ $labels.table }} has missed changes."
+          description: "Its output names them. If its function keeps a copy of the table, scan the table."
 
   - name: toystore-security
     rules:

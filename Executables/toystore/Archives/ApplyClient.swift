@@ -46,15 +46,14 @@ struct ApplyClient: Sendable {
 
     /// Repeats a request for a while if the cluster is unavailable, and throws any failure.
     func ask(_ request: ApplyRequest) async throws -> ApplyAnswer {
-        var pauses = TableClient.pauses[...]
-        while true {
-            let answer: ApplyAnswer = try await BulkClient(client: links.contact).attempt(to: purpose) {
-                (_) async throws(ClientFailure) in try await exchange(request)
-            }
-            guard case .failed(let failure) = answer else { return answer }
-            guard failure.kind == .unavailable, let pause = pauses.popFirst() else { throw failure }
-            try await Task.sleep(for: pause)
+        func isFinal(_ answer: ApplyAnswer) -> Bool {
+            if case .failed(let failure) = answer { failure.kind != .unavailable } else { true }
         }
+        let answer: ApplyAnswer = try await links.bulk.attempt(to: purpose, until: isFinal) {
+            (_) async throws(ClientFailure) in try await exchange(request)
+        }
+        if case .failed(let failure) = answer { throw failure }
+        return answer
     }
 
     private func exchange(_ request: ApplyRequest) async throws(ClientFailure) -> ApplyAnswer {

@@ -150,7 +150,8 @@ final class MemberLinks: Sendable {
     ) async throws(ClientFailure) -> BackupResponse {
         var payload = ByteBuffer()
         request.encode(into: &payload)
-        for _ in 0..<20 {
+        var policy: RetryPolicy = .brief
+        repeat {
             var bytes: ByteBuffer
             do throws(ClientFailure) {
                 bytes = try await client.backup(payload, timeout: timeout)
@@ -163,8 +164,7 @@ final class MemberLinks: Sendable {
             }
             guard response == .busy else { return response }
             // The member has too many requests in progress, and does not announce when one ends.
-            try? await Task.sleep(for: .milliseconds(200))
-        }
+        } while await policy.pause()
         return .busy
     }
 }

@@ -125,21 +125,23 @@ struct RemoteSnapshot: Sendable {
     }
 
     private func read(_ request: ReaderRequest) async throws -> SnapshotRows {
-        var pauses = TableClient.pauses[...]
+        var policy: RetryPolicy = .patient
         while true {
             let answer = try await ask(request)
             if case .rows(let rows) = answer { return rows }
             let mayPass =
                 if case .failed(let failure) = answer { failure.kind == .unavailable } else { answer == .waiting }
-            guard mayPass, let pause = pauses.popFirst() else { throw Lack(answer) }
-            try await Task.sleep(for: pause)
+            guard mayPass, await policy.pause() else {
+                try Task.checkCancellation()
+                throw Lack(answer)
+            }
         }
     }
 
     private func ask(_ request: ReaderRequest, within limit: Duration? = nil) async throws -> ReaderAnswer {
         let reply: ByteBuffer
         do throws(CommandFailure) {
-            reply = try await BulkClient(client: links.contact).attempt(to: "use a snapshot") {
+            reply = try await links.bulk.attempt(to: "use a snapshot", isBrief: limit != nil) {
                 (client) async throws(ClientFailure) in
                 try await client.readSnapshot(request.packed, timeout: limit ?? links.timeout)
             }

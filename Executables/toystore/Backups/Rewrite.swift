@@ -44,7 +44,8 @@ struct Rewrite {
                     // A task that is not cancelled, because the next run would leave a key with its older values alone.
                     let whole: Task<Bool, any Error> = Task {
                         try await Self.write(
-                            entry, at: time, replacing: replaces, through: BulkClient(client: client), on: console)
+                            entry, at: time, replacing: replaces,
+                            through: BulkClient(client: client, hasAnswered: true), on: console)
                     }
                     return try await whole.value
                 }

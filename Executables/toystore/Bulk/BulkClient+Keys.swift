@@ -17,7 +17,7 @@ extension BulkClient {
         var request = first
         return try await forEachPage(from: first, on: console) { (page) async throws(CommandFailure) in
             var keys = page.keys
-            var pauses = Self.pauses[...]
+            var policy: RetryPolicy = .brief
             while true {
                 var absent: Set<ByteBuffer> = []
                 try await forEach(keys) { (key) async throws(CommandFailure) in
@@ -27,8 +27,8 @@ extension BulkClient {
                 }
                 keys = try await listed(among: absent, from: request, before: page.next)
                 guard let key = keys.first else { break }
-                // The pause lets a fallback deliver the key. It fails only on cancellation, which ends the attempts.
-                guard let pause = pauses.popFirst(), (try? await Task.sleep(for: pause)) != nil else {
+                // The pause lets a fallback deliver the key.
+                guard await policy.pause() else {
                     throw CommandFailure(
                         .cannotServe,
                         "\(Key(bytes: key).quoted) is listed, but has not reached its owners. Run toystore wait first.")

@@ -3,31 +3,49 @@ import ClusterClient
 import Coordinator
 import KeyQueries
 import StateMachines
+import Synchronization
 
 /// Sends the requests of a command that works on many keys: several at a time, and again if they fail for a moment.
 struct BulkClient: Sendable {
+    private final class Progress: Sendable {
+        let hasAnswered: Atomic<Bool>
+
+        init(_ hasAnswered: Bool) { self.hasAnswered = Atomic(hasAnswered) }
+    }
+
     /// The number of keys that are worked on at a time, which also limits the values in memory.
     private static let concurrency = 32
-    /// The pauses before further attempts. Together, they outlast the detection of a failed node.
-    static let pauses: [Duration] = [.milliseconds(50), .milliseconds(450), .seconds(1), .seconds(2)]
     /// The number of failures in a row from which they are worth a remark.
     static let notableFailures: Int = 5
 
     let client: ToystoreClient
+    private let progress: Progress
 
-    /// Runs `body` until it succeeds, a few times at most. It must be safe to repeat. `purpose` completes the error
-    /// message “cannot …”.
+    /// Creates a client. `hasAnswered` says that the command has reached its cluster before.
+    init(client: ToystoreClient, hasAnswered: Bool = false) {
+        self.client = client
+        progress = Progress(hasAnswered)
+    }
+
+    /// Runs `body` until it succeeds with an output that `isFinal` accepts, or the ``RetryPolicy`` gives up. That is
+    /// brief until the cluster has answered once. `body` must be safe to repeat. `purpose` completes the error message
+    /// “cannot …”.
     func attempt<Output>(
-        to purpose: @autoclosure () -> String, _ body: (ToystoreClient) async throws(ClientFailure) -> Output
+        to purpose: @autoclosure () -> String, isBrief: Bool = false, until isFinal: (Output) -> Bool = { _ in true },
+        _ body: (ToystoreClient) async throws(ClientFailure) -> Output
     ) async throws(CommandFailure) -> Output {
-        var pauses = Self.pauses[...]
+        let isPatient: Bool = !isBrief && progress.hasAnswered.load(ordering: .relaxed)
+        var policy: RetryPolicy = isPatient ? .patient : .brief
         while true {
             do throws(ClientFailure) {
-                return try await body(client)
+                let output: Output = try await body(client)
+                progress.hasAnswered.store(true, ordering: .relaxed)
+                guard !isFinal(output), await policy.pause() else { return output }
             } catch {
-                // The sleep fails only if the task is cancelled, which ends the attempts too.
-                guard error.isTransient, let pause = pauses.popFirst(), (try? await Task.sleep(for: pause)) != nil
-                else { throw CommandFailure(error.status, "cannot \(purpose()): \(error). \(error.advice)") }
+                let mayRestart: Bool = if case .unreachable = error { isPatient } else { false }
+                guard error.isTransient || mayRestart, await policy.pause() else {
+                    throw CommandFailure(error.status, "cannot \(purpose()): \(error). \(error.advice)")
+                }
             }
         }
     }
@@ -155,6 +173,11 @@ extension ConnectionOptions {
         }
         if let failure { throw failure }
     }
+}
+
+extension MemberLinks {
+    /// The nodes of `--node`, which have described the cluster.
+    var bulk: BulkClient { BulkClient(client: contact, hasAnswered: true) }
 }
 
 extension ClientFailure {

@@ -71,15 +71,15 @@ struct AtomicDatabase: Sendable {
     /// Sends a request, and makes it anew a few times if it is interrupted early.
     @discardableResult
     func send(_ request: @autoclosure () -> CopyRequest) async throws -> CopyAnswer {
-        try await offer(request(), patience: .zero).mapError(\.failure).get()
+        try await offer(request(), isBrief: true).mapError(\.failure).get()
     }
 
     /// Does the same, but returns the refusal of an invalid request. It also keeps trying for some time, by default so
     /// long that an import outlasts the restart of a node.
-    func offer(_ request: @autoclosure () -> CopyRequest, patience: Duration = .seconds(30)) async throws
+    func offer(_ request: @autoclosure () -> CopyRequest, isBrief: Bool = false) async throws
         -> Result<CopyAnswer, CopyRefusal>
     {
-        var pauses = BulkClient.pauses[...]
+        var policy: RetryPolicy = isBrief ? .brief : .patient
         let began = ContinuousClock.now
         while true {
             let refusal: CopyRefusal
@@ -96,10 +96,12 @@ struct AtomicDatabase: Sendable {
             }
             switch refusal.kind {
             case .invalid: return .failure(refusal)
-            case .transient where !pauses.isEmpty: try await Task.sleep(for: pauses.removeFirst())
+            case .outage where isBrief: throw refusal.failure
             case .transient, .outage:
-                guard .now < began + patience else { throw refusal.failure }
-                try await Task.sleep(for: .milliseconds(500))
+                guard await policy.pause() else {
+                    try Task.checkCancellation()
+                    throw refusal.failure
+                }
             case .permanent: throw refusal.failure
             }
         }

@@ -123,7 +123,7 @@ struct RedisImport {
             )
         }
         return SharedTarget(
-            bulk: BulkClient(client: links.contact), replaces: verb.replace, options: RequestOptions(write: verb.write),
+            bulk: links.bulk, replaces: verb.replace, options: RequestOptions(write: verb.write),
             fetcher: try server.map { try KeyFetcher(of: $0, on: console) }, report: report)
     }
 

@@ -50,7 +50,8 @@ struct LockRun: Sendable {
         while true {
             var cause: ClientFailure?
             do throws(CommandFailure) {
-                let grant: Grant? = try await bulk.attempt(to: "take \(title)") { (_) async throws(ClientFailure) in
+                let grant: Grant? = try await bulk.attempt(to: "take \(title)", isBrief: true) {
+                    (_) async throws(ClientFailure) in
                     do throws(ClientFailure) {
                         return try await attempt(after: &doubtful)
                     } catch {
@@ -130,7 +131,8 @@ struct LockRun: Sendable {
     /// The command has done its work, so only a lock that was certainly lost changes the exit status.
     private func release(_ lease: Lease) async throws(CommandFailure) {
         var attempts: Int = 0
-        let wasHeld: Bool? = try? await bulk.attempt(to: "release \(title)") { (_) async throws(ClientFailure) in
+        let wasHeld: Bool? = try? await bulk.attempt(to: "release \(title)", isBrief: true) {
+            (_) async throws(ClientFailure) in
             attempts += 1
             return try await lease.release()
         }

@@ -10,6 +10,7 @@ struct TableClient: Sendable {
         let description: String
         /// Whether the call needs data that no owner has.
         let isLoss: Bool
+        var mayPass: Bool = false
 
         var isAboutInput: Bool { type == "ValidationException" || type == "SerializationException" }
         var isAboutAbsence: Bool { type == "ResourceNotFoundException" }
@@ -18,9 +19,6 @@ struct TableClient: Sendable {
             type == "AccessDeniedException" ? .denied : isAboutAbsence ? .no : isAboutInput ? .usage : .cannotServe
         }
     }
-
-    /// They outlast a change of a shard's runner.
-    static let pauses: [Duration] = BulkClient.pauses + [.seconds(4), .seconds(4)]
 
     private let links: MemberLinks
 
@@ -33,24 +31,22 @@ struct TableClient: Sendable {
     @discardableResult
     func call(_ operation: String, _ members: [(String, JSONSlice?)]) async throws -> JSONSlice {
         let body: ByteBuffer = ByteBuffer(bytes: JSONSlice(members: members).bytes)
-        var pauses: ArraySlice<Duration> = Self.pauses[...]
-        while true {
-            let (status, json): (Int, ByteBuffer) = try await BulkClient(client: links.contact).attempt(
-                to: "use tables"
-            ) {
-                (client) async throws(ClientFailure) in
-                try await client.callTables(operation, body: body, timeout: links.timeout)
-            }
-            let reply: JSONSlice = JSONSlice(bytes: Array(json.readableBytesView)[...])
-            guard status != 200 else { return reply }
-            let type: String = String(reply["__type"]?.string?.split(separator: "#").last ?? "")
-            let isLoss = reply["DataIsLost"] != nil
-            guard status >= 500 || type == "ThrottlingException", !isLoss, let pause = pauses.popFirst() else {
-                let message: String? = (reply["message"] ?? reply["Message"])?.string
-                throw Refusal(type: type, description: message ?? type, isLoss: isLoss)
-            }
-            try await Task.sleep(for: pause)
+        func isFinal(_ result: Result<JSONSlice, Refusal>) -> Bool {
+            if case .failure(let refusal) = result { !refusal.mayPass } else { true }
         }
+        let result: Result<JSONSlice, Refusal> = try await links.bulk.attempt(to: "use tables", until: isFinal) {
+            (client) async throws(ClientFailure) in
+            let (status, json) = try await client.callTables(operation, body: body, timeout: links.timeout)
+            let reply: JSONSlice = JSONSlice(bytes: Array(json.readableBytesView)[...])
+            guard status != 200 else { return .success(reply) }
+            let type: String = String(reply["__type"]?.string?.split(separator: "#").last ?? "")
+            let isLoss: Bool = reply["DataIsLost"] != nil
+            return .failure(
+                Refusal(
+                    type: type, description: (reply["message"] ?? reply["Message"])?.string ?? type, isLoss: isLoss,
+                    mayPass: !isLoss && (status >= 500 || type == "ThrottlingException")))
+        }
+        return try result.get()
     }
 
     /// Returns the tables that the login may use.

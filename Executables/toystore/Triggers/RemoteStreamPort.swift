@@ -1,4 +1,5 @@
 import ArchivePlaces
+import TableEngine
 import TableTriggers
 
 /// Gives a job on a loop the streams of a cluster.

@@ -24,6 +24,12 @@ struct RemoteStreams: Sendable {
         return labels
     }
 
+    /// Returns whether a stream still gets the changes of its table.
+    func isOpen(_ stream: UInt64) async throws(StreamFailure) -> Bool {
+        let reply: JSONSlice = try await members.call("DescribeStream", [("StreamArn", arn(of: stream))])
+        return try required(reply["StreamDescription"]?["StreamStatus"]?.string).hasPrefix("ENABL")
+    }
+
     func start(of stream: UInt64) async throws(StreamFailure) -> TriggerPosition {
         let reply: JSONSlice = try await members.call("DescribeStream", [("StreamArn", arn(of: stream))])
         let range: JSONSlice? = reply["StreamDescription"]?["Shards"]?.elements.first?["SequenceNumberRange"]
@@ -46,10 +52,10 @@ struct RemoteStreams: Sendable {
             remainder: try required(page["RecordsBehind"]?.wholeNumber))
     }
 
-    func checkpoints() async throws(StreamFailure) -> [(name: String, text: String)] {
+    func checkpoints() async throws(StreamFailure) -> [(name: String, text: String, hasLapsed: Bool)] {
         let reply: JSONSlice = try await members.call("ListCheckpoints", [tableName])
         return try required(reply["Checkpoints"]).elements.map { entry throws(StreamFailure) in
-            (try required(entry["Name"]?.string), try required(entry["Value"]?.string))
+            (try required(entry["Name"]?.string), try required(entry["Value"]?.string), entry["HasLapsed"] != nil)
         }
     }
 

@@ -78,7 +78,10 @@ extension CommandFailure {
     init(_ failure: StreamFailure, to purpose: String) {
         switch failure {
         case .denied(let reason):
-            self.init(.denied, "cannot \(purpose): \(reason). Use a token that may read the table.")
+            self.init(
+                .denied,
+                "cannot \(purpose): \(reason). Use a token that may read the table. Only a trigger's creator and the "
+                    + "table's writers can run or remove it.")
         case .unavailable(let reason), .refused(let reason): self.init(.cannotServe, "cannot \(purpose): \(reason).")
         case .expiredIterator, .trimmed, .forgotten:
             self.init(.cannotServe, "cannot \(purpose): the stream has changed meanwhile. Try again.")

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import ProcessOutput
+import TableEngine
 import TableTriggers
 
 /// Lists and removes the triggers of a table.
@@ -12,12 +13,15 @@ struct TriggerNames {
         /// It includes the gaps that the trigger has yet to pass.
         var gaps: UInt64?
         var holder: String?
+        /// Present if the holder has let its lease run out.
+        var lapsed: Bool?
+        var hasStream: Bool = true
 
         var cells: [String] {
             [
                 TriggerLog.legible(name), recordsBehind.map { Quantity.count(UInt64(clamping: $0)) } ?? "?",
                 lagSeconds.map { Quantity.seconds(Double($0)) } ?? "?", gaps.map(Quantity.count) ?? "?",
-                holder.map(TriggerLog.legible) ?? "-",
+                holder.map { (lapsed == true ? "none; it was " : "") + TriggerLog.legible($0) } ?? "-",
             ]
         }
     }
@@ -31,20 +35,25 @@ struct TriggerNames {
 
     func list() async throws {
         let rows: [Row] = try await persist(to: "list the triggers") {
-            let checkpoints: [(name: String, text: String)] = try await streams.checkpoints()
+            let checkpoints = try await streams.checkpoints()
             let labels: [UInt64] = try await streams.list()
+            var hasStream: Bool = false
+            if let latest = labels.max() { hasStream = try await streams.isOpen(latest) }
             var rows: [Row] = []
-            for (name, text) in checkpoints {
-                rows.append(try await row(name, at: TriggerCheckpoint(text), in: labels))
+            for (name, text, hasLapsed) in checkpoints {
+                var row: Row = try await row(name, at: TriggerCheckpoint(text), in: labels)
+                (row.lapsed, row.hasStream) = (hasLapsed ? true : nil, hasStream)
+                rows.append(row)
             }
             return rows
         }
         guard !isJSON else { return try console.write(["triggers": rows].json) }
         guard !rows.isEmpty else { return try console.write("\(streams.table) has no triggers\n") }
-        var table: Table = Table(columns: [.left, .right, .right, .right, .left])
+        var table = ProcessOutput.Table(columns: [.left, .right, .right, .right, .left])
         table.add(header: ["NAME", "BEHIND", "LAG", "GAPS", "HOLDER"], optional: ["HOLDER"])
         for row in rows { table.add(row.cells) }
-        try console.write(table.text(for: console.screen))
+        let warning: String = rows[0].hasStream ? "" : "\(streams.table) has no stream, so they get no changes\n"
+        try console.write(table.text(for: console.screen) + warning)
     }
 
     func remove(_ name: String) async throws {
@@ -80,15 +89,14 @@ struct TriggerNames {
     }
 
     private func persist<Value>(to purpose: String, _ body: () async throws -> Value) async throws -> Value {
-        var pauses: ArraySlice<Duration> = TableClient.pauses[...]
+        var policy: RetryPolicy = .patient
         while true {
             do {
                 return try await body()
             } catch let failure as StreamFailure {
-                guard case .unavailable = failure, let pause = pauses.popFirst() else {
+                guard case .unavailable = failure, await policy.pause() else {
                     throw CommandFailure(failure, to: purpose)
                 }
-                try await Task.sleep(for: pause)
             }
         }
     }

@@ -6,6 +6,8 @@ public struct LineLogHandler: LogHandler {
     public var metadata: Logger.Metadata = [:]
     /// The lowest level that is written.
     public var logLevel: Logger.Level
+    /// Whether each line begins with its priority, as systemd's journal reads it (sd-daemon(3)).
+    package var marksPriority: Bool = false
     private let node: String
     private let format: LogLine.Format
     private let output: LineOutput
@@ -32,7 +34,22 @@ public struct LineLogHandler: LogHandler {
         }
         let line = LogLine(
             level: event.level, node: node, module: event.source, message: event.message.description, metadata: fields)
-        output.write(line.bytes(as: format))
+        output.write((marksPriority ? event.level.journalMark : []) + line.bytes(as: format))
+    }
+}
+
+extension Logger.Level {
+    package var journalMark: [UInt8] {
+        let priority: Int =
+            switch self {
+            case .critical: 2
+            case .error: 3
+            case .warning: 4
+            case .notice: 5
+            case .info: 6
+            case .debug, .trace: 7
+            }
+        return Array("<\(priority)>".utf8)
     }
 }
 

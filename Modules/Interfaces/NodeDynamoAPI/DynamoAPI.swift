@@ -20,6 +20,9 @@ package struct DynamoAPI: Sendable {
         let began = NIODeadline.now()
         var origin = origin
         origin.disks = gate.disks
+        if let caller = context.caller {
+            origin.mayWrite = { caller.may(ClientOperation(accessing: [DynamoCall.Access(table: $0, writes: true)])) }
+        }
         let call: DynamoCall
         do { call = try DynamoCall(operation: operation, body: body, from: origin) } catch {
             count(error, to: operation, after: NIODeadline.now() - began)

@@ -42,8 +42,7 @@ package struct NodeCall<Answer: Sendable> {
         Self(.status) { node, completion in
             node.clusterStatus { whole in
                 var status = whole
-                status.usage?.removeAll { $0.kind == .table && caller?.mayUse(table: $0.name) == false }
-                if status.usage?.isEmpty == true { status.usage = nil }
+                status.keepTables { caller?.mayUse(table: $0) ?? true }
                 completion(status)
             }
         }

@@ -97,6 +97,8 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     /// The size of the member's log on disk, with what compaction has not freed yet, in bytes. Absent if the member did
     /// not report it.
     public var diskBytes: Int?
+    /// The free bytes of the member's disk beside its reserve. Absent if the member did not report them.
+    package var freeBytes: Int?
     /// The requests of the member's clients. Absent if the member did not report them.
     public var load: MemberLoad?
     /// The number of hints that the member has for other members.

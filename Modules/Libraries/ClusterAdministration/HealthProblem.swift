@@ -3,7 +3,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
     /// The kinds that this release reports, the most urgent first.
     package enum Kind: String, CaseIterable, Sendable {
         case split, quorum, storage, damage, clock, unreachable, unready, stuck, upkeep, reaping, quarantine, moving,
-            catchup, archive, standby
+            catchup, archive, standby, room, trigger
     }
 
     /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.
@@ -19,5 +19,30 @@ public struct HealthProblem: Hashable, Sendable, Codable {
 
     package init(_ kind: Kind, _ message: String) {
         self.init(kind: kind.rawValue, message: message)
+    }
+
+    /// Creates the problem of a trigger, from a sentence without its subject.
+    package init(ofTrigger name: String, of table: String, _ predicate: String) {
+        let legible = name.utf8.map { $0 > 32 && $0 < 127 ? $0 : UInt8(ascii: "?") }
+        self.init(.trigger, "table \(table): the trigger \(String(decoding: legible, as: UTF8.self)) \(predicate)")
+    }
+
+    /// Returns the problem for a reader who may know of only some tables.
+    fileprivate func keepingTables(where isVisible: (String) -> Bool) -> HealthProblem {
+        guard kind == Kind.trigger.rawValue, !isVisible(String(message.prefix { $0 != ":" }.dropFirst("table ".count)))
+        else { return self }
+        return HealthProblem(.trigger, "a trigger is behind, in a table that this token may not use")
+    }
+}
+
+extension ClusterStatus {
+    /// Removes the names of the tables that the reader may not know of.
+    package mutating func keepTables(where isVisible: (String) -> Bool) {
+        usage?.removeAll { $0.kind == .table && !isVisible($0.name) }
+        if usage?.isEmpty == true { usage = nil }
+        problems = problems?.map { $0.keepingTables(where: isVisible) }
+        for index in members.indices {
+            members[index].problems = members[index].problems?.map { $0.keepingTables(where: isVisible) }
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Glibc
 public import Logging
 import NodeRuntime
 public import NodeSettings
@@ -6,6 +7,13 @@ import ProcessOutput
 /// Writes a node's log to standard error, as text or as one JSON object for each line. A log that cannot be written, or
 /// whose reader does not read, never delays the node.
 public struct NodeLog: Sendable {
+    /// Whether the standard error is the stream that systemd has connected to its journal.
+    private static let isJournal: Bool = {
+        var status = stat()
+        guard let stream = getenv("JOURNAL_STREAM"), fstat(STDERR_FILENO, &status) == 0 else { return false }
+        return String(cString: stream) == "\(status.st_dev):\(status.st_ino)"
+    }()
+
     /// The node's logger.
     public let logger: Logger
     private let node: String
@@ -19,7 +27,11 @@ public struct NodeLog: Sendable {
         let format = configuration.logFormat
         let output = LineOutput.log(of: node, as: format)
         let level = configuration.logLevel
-        LoggingSystem.bootstrap { _ in LineLogHandler(node: node, level: level, format: format, output: output) }
+        LoggingSystem.bootstrap { _ in
+            var handler = LineLogHandler(node: node, level: level, format: format, output: output)
+            handler.marksPriority = Self.isJournal
+            return handler
+        }
         logger = Logger(label: node)
         self.node = node
         self.format = format
@@ -51,7 +63,10 @@ public struct NodeLog: Sendable {
     public func end(with failure: (any Error)? = nil) {
         if let failure {
             switch format {
-            case .text: output.write(Array("toystore-node: \(failure)\n".utf8))
+            case .text:
+                output.write(
+                    (Self.isJournal ? Logger.Level.critical.journalMark : [])
+                        + Array("toystore-node: \(failure)\n".utf8))
             case .json: logger.critical("\(failure)")
             }
         }

@@ -78,6 +78,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let encryptedDisks: Self = Self(rawValue: 1 << 30)
     /// Keeps a standby's record of format 2, and orders a point of the archive for any client.
     package static let archiveHealth: Self = Self(rawValue: 1 << 31)
+    /// Keeps the creators of triggers, measures their lag, and trims the logs of streams on request.
+    package static let triggerHealth: Self = Self(rawValue: 1 << 32)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -90,6 +92,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
+        .triggerHealth,
     ]
 }
 

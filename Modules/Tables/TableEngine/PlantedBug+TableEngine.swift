@@ -125,6 +125,10 @@ extension PlantedBug {
     package static var trimmedRecordsAreSkipped: PlantedBug { PlantedBug() }
     /// A log grows while the disks are full.
     package static var recordsKeepDiskFull: PlantedBug { PlantedBug() }
+    /// Records stay for their whole day, although writes are refused.
+    package static var recordsFillDisk: PlantedBug { PlantedBug() }
+    /// A disk that runs low costs records that a trigger has not had.
+    package static var reliefIgnoresTriggers: PlantedBug { PlantedBug() }
     /// A table keeps its stream after a shard has lost rows, or has gone back.
     package static var lossKeepsStream: PlantedBug { PlantedBug() }
     /// Readers pass the records of a lost page without an error.

@@ -6,6 +6,8 @@ package struct TableCapabilities: Sendable {
     package var limitsOutputs: Bool = false
     /// Whether writes can share their commits.
     package var sharesCommits: Bool = false
+    /// Whether groups keep the creators of triggers, measure their lag, and trim logs on request.
+    package var tendsTriggers: Bool = false
     /// Why not all members can use another number of shards than 64, or `nil` if they can.
     package var shardingRefusal: String?
     /// The same for streams.

@@ -52,6 +52,8 @@ package struct TableLimits: Sendable {
     /// The milliseconds for which a record or a disabled stream stays, and for which an iterator is valid.
     package var recordAge: UInt64 = 86_400_000
     package var iteratorAge: UInt64 = 900_000
+    /// The newest records of a stream, which stay on a full disk, so that a prompt reader misses none.
+    package var keptRecordBytes: UInt64 = 256 << 10
     /// The streams beyond which the catalogue forgets disabled ones early.
     package var streamCount: Int = 10_000
 

@@ -9,6 +9,8 @@ package enum TableEvent: Sendable {
     case answered(GroupOutcome, call: UInt64)
     /// The `GroupUpkeep` wants a group visited.
     case visitIsDue(TableGroup)
+    /// The node has measured its room, as it does each second. It stores these groups of logs.
+    case roomIsKnown(StoreRoom, logs: [TableGroup])
 }
 
 /// What a ``TablePlane`` wants done.
@@ -20,6 +22,8 @@ package enum TableEffect: Sendable {
     case reportCollision(table: String)
     /// Tell the operator that the tables have another number of shards than this node's setting.
     case reportShards(count: Int, setting: Int)
+    /// Tell the operator of the triggers whose checkpoints are in a group, in place of the earlier report.
+    case reportTriggers([TriggerStanding], group: TableGroup)
     /// Have ``TableInterpreter`` run a program on a group, and report its outcome.
     case perform(GroupRequest, group: ByteBuffer, call: UInt64)
 }
@@ -30,6 +34,7 @@ package final class TablePlane: StateMachine {
     private let catalogue: Catalogue
     private let visits: Visits
     private let streams: StreamDesk
+    private let relief: StreamRelief
 
     /// Creates a plane. Those of one node share a pool. Each needs another seed, because IDs are drawn from it.
     package init(limits: TableLimits = TableLimits(), pool: OutputPool = OutputPool(), seed: UInt64) {
@@ -37,6 +42,7 @@ package final class TablePlane: StateMachine {
         catalogue = Catalogue(calls)
         visits = Visits(catalogue: catalogue)
         streams = StreamDesk(calls)
+        relief = StreamRelief(calls)
     }
 
     deinit {
@@ -62,6 +68,7 @@ package final class TablePlane: StateMachine {
             serve(request) { [calls] in calls.effects.append(.reply($0, client: client)) }
         case .answered(let outcome, let call): calls.receive(outcome, of: call)
         case .visitIsDue(let group): visits.visit(group) { [calls] in calls.effects.append(.endVisit(group, $0)) }
+        case .roomIsKnown(let room, let logs): relief.note(room, storing: logs)
         }
         pass(into: &effects)
     }

@@ -1,14 +1,5 @@
 import StateMachines
-
-/// A place in the streams of a table.
-package struct TriggerPosition: Equatable, Sendable {
-    /// The label of the stream. A later stream has a higher one.
-    package var stream: UInt64
-    /// The position of the last record before the place, or 0.
-    package var record: UInt64
-
-    package init(stream: UInt64, record: UInt64) { (self.stream, self.record) = (stream, record) }
-}
+import TableEngine
 
 package struct TriggerRecord: Equatable, Sendable {
     package let position: TriggerPosition

@@ -1,4 +1,5 @@
 import PlantedBugs
+import TableEngine
 
 /// Judges the outcomes of deliveries. A batch that fails as a whole is halved, until the failing record is alone.
 struct Retries {

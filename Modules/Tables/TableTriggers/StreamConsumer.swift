@@ -2,6 +2,7 @@ import Causality
 import GroupSnapshots
 import PlantedBugs
 import StateMachines
+import TableEngine
 
 /// The work of the copy that has the lease: it reads a batch, delivers it, and saves the position.
 final class StreamConsumer {

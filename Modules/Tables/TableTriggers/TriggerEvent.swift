@@ -1,3 +1,5 @@
+import TableEngine
+
 /// What a trigger tells its operator.
 package enum TriggerEvent: Equatable, Sendable {
     case waiting(holder: String)

@@ -1,5 +1,6 @@
 import GroupSnapshots
 import StateMachines
+import TableEngine
 
 /// One copy of a trigger. It waits until the checkpoint is free, and consumes the stream for as long as it holds that.
 package final class TriggerJob {

@@ -1,6 +1,7 @@
 import GroupSnapshots
 import PlantedBugs
 import StateMachines
+import TableEngine
 
 /// One copy's hold on a checkpoint. It has one swap under way at a time, and each swap renews it.
 final class TriggerLease {

@@ -1,6 +1,8 @@
+import TableEngine
+
 package struct TriggerSettings: Equatable, Sendable {
     package static let batchSizes: ClosedRange<Int> = 1...1000
-    package static let leases: ClosedRange<Duration> = .seconds(2) ... .seconds(3600)
+    package static let leases: ClosedRange<Duration> = TriggerCheckpoint.leases
 
     package var batchSize: Int = 100
     /// The time that the function has for a batch.

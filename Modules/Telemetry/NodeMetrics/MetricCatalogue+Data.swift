@@ -78,6 +78,10 @@ extension MetricCatalogue {
             "toystore_storage_disk_bytes",
             "The size of the log, with what compaction has not freed yet. Absent with --engine memory."
         ) { $0.statistics.diskBytes },
+        .gauge(
+            "toystore_storage_free_bytes",
+            "The room for new values: the free space of the disk, less the reserve. Absent with --engine memory."
+        ) { $0.statistics.freeBytes },
         .gauge("toystore_storage_segments", "Files of the log.") { $0.runtime.storage.segments },
         .gauge("toystore_storage_writable", "1 if the store accepts new values; 0 if the disk is full or has failed.") {
             $0.runtime.isWritable

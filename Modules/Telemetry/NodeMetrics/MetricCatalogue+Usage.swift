@@ -21,7 +21,25 @@ extension MetricCatalogue {
         size("toystore_table_stream_records", "Records in its streams.", of: .table) { $0.streamRecords },
         size("toystore_table_stream_size_bytes", "Their size.", of: .table) { $0.streamBytes },
         size("toystore_table_outbox_bytes", "Changes on their way into its streams.", of: .table) { $0.outboxBytes },
+        trigger("toystore_trigger_lag_seconds", "The age of the oldest record that a trigger has not had.") {
+            Series($0.labels, $0.lag)
+        },
+        trigger("toystore_trigger_records_behind", "The number of those records.") {
+            Series($0.labels, $0.recordsBehind)
+        },
+        trigger("toystore_trigger_gaps", "How often it has passed changes without delivering them, or is going to.") {
+            Series($0.labels, $0.gaps)
+        },
+        trigger("toystore_trigger_running", "1 if a copy of it has the lease.") { Series($0.labels, $0.isRunning) },
     ]
+
+    private static func trigger(
+        _ name: String, _ help: String, _ read: @escaping @Sendable (NodeReadings.Trigger) -> Series?
+    ) -> Metric {
+        .gauge(name, help, labels: [DataUsage.Kind.table.rawValue, "trigger"]) { node -> [Series?] in
+            node.runtime.triggers.map(read)
+        }
+    }
 
     private static func outcomes(_ name: String, _ help: String, of kind: DataUsage.Kind) -> Metric {
         Metric(name: name, kind: .counter, help: help, labels: [kind.rawValue, "outcome"]) { sources in

@@ -42,6 +42,20 @@ package struct NodeReadings: Sendable {
         }
     }
 
+    /// A trigger whose checkpoint the node keeps.
+    package struct Trigger: Sendable {
+        let labels: [String]
+        let isRunning: Bool
+        let recordsBehind: Int
+        let lag: Duration
+        let gaps: UInt64
+
+        package init(table: String, name: String, isRunning: Bool, recordsBehind: Int, lag: Duration, gaps: UInt64) {
+            (labels, self.isRunning) = ([table, name], isRunning)
+            (self.recordsBehind, self.lag, self.gaps) = (recordsBehind, lag, gaps)
+        }
+    }
+
     /// What only the driver of a node knows.
     package struct Runtime: Sendable {
         /// The name of the cluster.
@@ -74,6 +88,7 @@ package struct NodeReadings: Sendable {
         package var waitingReads = 0
         /// `nil` if the node has no secret.
         package var security: Security?
+        package var triggers: [Trigger] = []
         package var archive: ArchiveSummary?
         package var standby: StandbySummary?
 

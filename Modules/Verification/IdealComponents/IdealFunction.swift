@@ -1,5 +1,6 @@
 import GroupSnapshots
 import StateMachines
+import TableEngine
 import TableTriggers
 
 /// A function in virtual time, which keeps its deadline whatever happens to its trigger.

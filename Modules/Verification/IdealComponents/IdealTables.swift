@@ -19,6 +19,8 @@ package final class IdealTables {
     package private(set) var overruledSettings: [Int] = []
     /// The failures of the last round of visits.
     package private(set) var failedVisits: [TableGroup: GroupFailure] = [:]
+    /// The last report of each group of logs. Never iterated.
+    package private(set) var triggers: [TableGroup: [TriggerStanding]] = [:]
     private let limits: TableLimits
     package let planes: [TablePlane]
     private var generator: SeededGenerator = SeededGenerator(seed: 1)
@@ -47,6 +49,9 @@ package final class IdealTables {
         for group in limits.groups + logs { _ = handle(.visitIsDue(group), by: planes[0]) }
     }
 
+    /// Tells node 0 how much room it has.
+    package func note(_ room: StoreRoom) { _ = handle(.roomIsKnown(room, logs: TableGroup.logs), by: planes[0]) }
+
     private func handle(_ event: TableEvent, by plane: TablePlane) -> TableOutcome? {
         var effects: Effects<TableEffect> = Effects()
         var reply: TableOutcome?
@@ -60,6 +65,8 @@ package final class IdealTables {
                     reply = outcome
                 case .endVisit(let group, let result):
                     failedVisits[group] = if case .failure(let failure) = result { failure } else { nil }
+                case .reportTriggers(let all, let group):
+                    triggers[group] = all
                 case .reportCollision(let table):
                     collisions.append(table)
                 case .reportShards(_, let setting):

@@ -336,6 +336,46 @@ tests:
               summary: The archive of j has lost files, so some times cannot be restored.
               description: toystore archive PLACE lists them. Look for a lifecycle rule, or a failing disk.
       - {eval_time: 80m, alertname: ToystoreArchiveHasLostFiles, exp_alerts: []}
+  - name: a disk that fills up raises an alert, and one that has much more room than data does not
+    interval: 1m
+    input_series:
+      - {series: 'toystore_storage_free_bytes{job="j",instance="n1"}', values: 200-1x70}
+      - {series: 'toystore_storage_disk_bytes{job="j",instance="n1"}', values: 800+1x70}
+      - {series: 'toystore_storage_free_bytes{job="j",instance="n2"}', values: 200-1x70}
+      - {series: 'toystore_storage_disk_bytes{job="j",instance="n2"}', values: 0+1x70}
+      - {series: 'toystore_storage_free_bytes{job="j",instance="n3"}', values: 200x70}
+      - {series: 'toystore_storage_disk_bytes{job="j",instance="n3"}', values: 800x70}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: ToystoreDiskFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, instance: n1}
+            exp_annotations:
+              summary: At its present rate, the disk of n1 is full within four hours.
+              description: Delete data, enlarge the disk, or add members.
+  - name: a trigger that stands still raises an alert, and so does a gap for an hour
+    interval: 1m
+    input_series:
+      - {series: 'toystore_trigger_lag_seconds{job="j",instance="n1",table="t",trigger="m"}', values: 0+60x20}
+      - {series: 'toystore_trigger_gaps{job="j",instance="n1",table="t",trigger="m"}', values: 2x10 3x90}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ToystoreTriggerFallsBehind, exp_alerts: []}
+      - eval_time: 13m
+        alertname: ToystoreTriggerFallsBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, table: t, trigger: m}
+            exp_annotations:
+              summary: The trigger m of t is more than ten minutes behind.
+              description: Start it, or look at its output. Its records are dropped after 24 hours.
+      - {eval_time: 9m, alertname: ToystoreTriggerHasGap, exp_alerts: []}
+      - eval_time: 12m
+        alertname: ToystoreTriggerHasGap
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, table: t, trigger: m}
+            exp_annotations:
+              summary: The trigger m of t has missed changes.
+              description: Its output names them. If its function keeps a copy of the table, scan the table.
+      - {eval_time: 80m, alertname: ToystoreTriggerHasGap, exp_alerts: []}
   - name: the lag of a standby raises an alert after a while, unless a node knows better
     interval: 1m
     input_series:

@@ -24,6 +24,7 @@ final class StreamRig {
     init(
         _ view: StreamSchema.View? = .newAndOldImages, shards: Int = 2, _ change: (inout TableLimits) -> Void = { _ in }
     ) {
+        limits.keptRecordBytes = 0
         change(&limits)
         shop = Shop(shards: shards, limits: limits)
         let observe = shop.tables.intercept

@@ -38,6 +38,7 @@ function columns(cluster) {
     reported("Keys", (member) => format.roughly(member.keys)),
     reported("Data", (member) =>
       [format.bytes(member.bytes), detail(member.diskBytes > 0 && `${format.bytes(member.diskBytes)} on disk`)]),
+    reported("Free", (member) => (member.freeBytes === undefined ? "–" : format.bytes(member.freeBytes))),
     reported("Hints", (member) =>
       html("span", { class: member.hintsPending > 0 && "tinted warning" }, format.roughly(member.hintsPending))),
     history("Requests", (load) => load.gets + load.puts, format.rate),

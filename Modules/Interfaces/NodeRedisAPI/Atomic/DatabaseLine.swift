@@ -165,6 +165,9 @@ final class DatabaseLine {
         }
     }
 
+    /// Whether a command waits for a value.
+    var isBlocked: Bool { blocked != nil }
+
     private func end(_ flight: Flight) -> Interruption? {
         isBusy = false
         flight.connection.advanceSoon()

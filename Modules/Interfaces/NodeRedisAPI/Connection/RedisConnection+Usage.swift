@@ -111,7 +111,8 @@ extension RedisConnection {
     /// Starts the one timer for all timeouts. It checks the time periodically, so that a command needs no timer.
     private func armTimer() {
         let limits = api.configuration
-        let period = output.stall.isBehind ? .seconds(1) : min(limits.idleTimeout, limits.commandTimeout) / 4
+        var period = output.stall.isBehind ? .seconds(1) : min(limits.idleTimeout, limits.commandTimeout) / 4
+        if limits.reconnectsInOutage { period = min(period, .seconds(5)) }
         usage.timer?.cancel()
         usage.timer = context?.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(period)) { self.checkTime() }
     }
@@ -121,6 +122,7 @@ extension RedisConnection {
         guard let now = context?.eventLoop.now else { return }
         updateUsage(hasAcceptedCommand: false, at: now)
         guard let channel = context?.channel else { return }
+        guard !waitsInVain else { return close() }
         guard isOverdue(channel, at: now) else { return armTimer() }
         if !usage.hasOverrun { api.observer?(.dropped(.timeout)) }
         guard phase == .open, output.stall.isBehind, parser.byteCount >= api.configuration.commandByteLimit else {
@@ -135,6 +137,11 @@ extension RedisConnection {
         output.stall.restart(at: now)
         fail(with: Reply(.refused, reason))
         armTimer()
+    }
+
+    /// Whether the client would wait here for ever, while another node has its jobs or messages.
+    private var waitsInVain: Bool {
+        api.configuration.reconnectsInOutage && (isListening || databaseLine?.isBlocked == true) && api.isCutOff
     }
 
     /// Returns whether the client has kept the connection waiting for too long.

@@ -45,6 +45,7 @@ struct ClusterReport {
                 version: record.release)
             if let count = numbers?.quarantinedKeys, count > 0 { status.quarantinedKeys = Int(clamping: count) }
             if let count = numbers?.partitionsCopied, count > 0 { status.partitionsCopied = Int(clamping: count) }
+            status.freeBytes = numbers?.freeBytes.map { Int(clamping: $0) }
             status.diskBytes = numbers?.diskBytes.map { Int(clamping: $0) }
             status.load = numbers?.load.map(MemberLoad.init(_:))
             status.problems = numbers?.problems
@@ -68,7 +69,7 @@ struct ClusterReport {
             cluster: cluster.configuration.cluster, epoch: view.ring.epoch.measure,
             partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
-            transfers: transfers, notes: notes + earlyExpiry(in: statistics))
+            transfers: transfers, notes: notes + earlyExpiry(in: statistics) + disagreements(in: statistics))
         status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
         return status
     }
@@ -84,6 +85,20 @@ struct ClusterReport {
         membership.records.compactMap { record in
             guard let count = statistics[record.id]?.expiredEarly, count > 0 else { return nil }
             return "\(record.name) has expired \(Wording.count(count, "key")) early since its start, to make room"
+        }
+    }
+
+    /// They are not problems, because the check has to pass between the restarts that change a setting.
+    private func disagreements(in statistics: [NodeID: NodeStatistics]) -> [String] {
+        let members = view.ring.members.sorted { $0.name < $1.name }
+        return Set(statistics.values.flatMap(\.sharedSettings.keys)).sorted().compactMap { setting in
+            let values = members.compactMap { member in
+                statistics[member.id]?.sharedSettings[setting].map { (name: member.name, value: $0) }
+            }
+            guard let first = values.first, let other = values.first(where: { $0.value != first.value }) else {
+                return nil
+            }
+            return "\(first.name) and \(other.name) differ in --\(setting): give all members the same"
         }
     }
 

@@ -63,8 +63,10 @@ final class ControlRunner: @unchecked Sendable {
     var acceptsWrites = false
     /// What the `ArchiveWatch` has last found.
     var archiveProblems: [HealthProblem] = []
-    /// What the `NextStartWatch` has last found.
-    var startProblems: [HealthProblem] = []
+    /// What the `NextStartWatch` and the `RoomWatch` have last found.
+    var diskProblems: [HealthProblem] = []
+    var freeBytes: Int?
+    var sharedSettings: [String: UInt64] = [:]
 
     init(
         machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
@@ -250,7 +252,9 @@ final class ControlRunner: @unchecked Sendable {
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
         statistics.problems? += groups?.upkeep.problems ?? []
-        statistics.problems? += archiveProblems + startProblems
+        statistics.problems? += archiveProblems + diskProblems
+        statistics.sharedSettings = sharedSettings
+        statistics.freeBytes = freeBytes.map { UInt64($0) }
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
     }

@@ -98,6 +98,7 @@ final class TableDriver: @unchecked Sendable {
         plane.capabilities.countsAttempts = areCounted
         plane.capabilities.limitsOutputs = areCounted
         plane.capabilities.sharesCommits = Capabilities.sharedCommits.refusal(by: view.ring.members) == nil
+        plane.capabilities.tendsTriggers = Capabilities.triggerHealth.refusal(by: view.ring.members) == nil
         plane.capabilities.shardingRefusal = Capabilities.tableShards.refusal(by: view.ring.members)
         plane.capabilities.streamRefusal = Capabilities.streams.refusal(by: view.ring.members)
     }
@@ -153,6 +154,7 @@ final class TableDriver: @unchecked Sendable {
             switch effect {
             case .reply(let outcome, let client): clients.removeValue(forKey: client)?(outcome)
             case .endVisit(let group, let result): groups.upkeep.receive(.visited(result, group: group.name))
+            case .reportTriggers(let triggers, let group): groups.upkeep.note(triggers, in: group, at: now)
             case .reportCollision(let table):
                 observers.count(.invocationCollision)
                 if warnings.collisions.admitLine(at: now) { observers.log?.noteCollision(in: table) }

@@ -19,6 +19,7 @@ final class UpkeepDriver: @unchecked Sendable {
     private static let names: [ByteBuffer] = GroupKind.all.map(\.name)
 
     private let reported: Mutex<[UpkeepProblem]> = Mutex([])
+    private let board: Mutex<TriggerBoard> = Mutex(TriggerBoard())
     private let inbox: Inbox<Input>
     private let eventLoop: any EventLoop
     private let control: ControlRunner
@@ -36,7 +37,20 @@ final class UpkeepDriver: @unchecked Sendable {
     // MARK: - From any thread
 
     /// What keeps failing.
-    var problems: [HealthProblem] { reported.withLock { $0.map(\.health) } }
+    var problems: [HealthProblem] {
+        reported.withLock { $0.map(\.health) } + board.withLock { $0.problems(at: Clock.now()) }
+    }
+
+    var triggers: [TriggerStanding] { board.withLock { $0.triggers(at: Clock.now()) } }
+
+    func note(_ triggers: [TriggerStanding], in group: TableGroup, at now: Instant) {
+        let (earlier, current): ([HealthProblem], [HealthProblem]) = board.withLock { board in
+            let earlier = board.problems(at: now)
+            board.note(triggers, in: group, at: now)
+            return (earlier, board.problems(at: now))
+        }
+        control.observers.log?.note(problems: current, after: earlier)
+    }
 
     func start(with groups: GroupRouter) {
         eventLoop.execute {

@@ -9,6 +9,7 @@ import NodeMetrics
 import NodeSecurity
 import Storage
 import Synchronization
+import TableEngine
 import WireFormat
 
 /// Reads the gauges of a running node, for a scrape or for a backend of swift-metrics. It waits for no other node.
@@ -64,6 +65,11 @@ struct MetricsCollector: Sendable {
         if storage.reader.hasGroups || !recorder.tables.busiestNames.isEmpty {
             service.sizes.refresh()
             runtime.sizes = service.sizes.current
+        }
+        runtime.triggers = (control.groups?.upkeep.triggers ?? []).map {
+            NodeReadings.Trigger(
+                table: $0.table, name: $0.name, isRunning: $0.isRunning, recordsBehind: $0.recordsBehind, lag: $0.lag,
+                gaps: $0.gaps)
         }
         runtime.archive = service.archiveWatch.verdict.archive
         runtime.standby = service.archiveWatch.verdict.standby

@@ -65,6 +65,11 @@ struct ObservationLogger: Sendable {
         )
     }
 
+    /// Logs the problems that have begun.
+    func note(problems: [HealthProblem], after earlier: [HealthProblem]) {
+        for problem in problems where !earlier.contains(problem) { logger.warning("\(problem.message)") }
+    }
+
     /// Logs the problems of the upkeep that have begun or ended.
     func note(upkeep problems: [UpkeepProblem], after earlier: [UpkeepProblem]) {
         for problem in problems where !earlier.contains(where: { $0.summary == problem.summary }) {

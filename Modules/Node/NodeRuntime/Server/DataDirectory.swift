@@ -1,3 +1,4 @@
+import Glibc
 import NodeCore
 import PosixDisk
 import Ring
@@ -32,9 +33,21 @@ struct DataDirectory {
         if case .unsupported(let reason) = error {
             return .dataDirectory("the data directory \(path) cannot be used: \(reason)")
         }
-        return .dataDirectory(
-            "the data directory \(path) cannot be used: \(error); make it writable, or choose another directory with --data-dir"
-        )
+        let advice =
+            error.code == EROFS || error.code == EACCES
+            ? "" : "; make it writable, or choose another directory with --data-dir"
+        return .dataDirectory("the data directory \(path) cannot be used: \(explain(error, in: path))\(advice)")
+    }
+
+    /// Returns the text of a failure, with the way out if the process may not write.
+    static func explain(_ error: StorageFailure, in path: String) -> String {
+        switch error.code {
+        case EROFS: "\(error); mount it writable, or under systemd add ReadWritePaths=\(path) to the unit"
+        case EACCES:
+            "\(error); if the node has run as another user, such as root, give it the files again with "
+                + "chown -R \(geteuid()) \(path), or choose another directory with --data-dir"
+        default: "\(error)"
+        }
     }
 
     /// Returns what the directory contains, without changing it.
@@ -73,7 +86,7 @@ struct DataDirectory {
                 return home
             }
         } catch {
-            throw .dataDirectory("the data directory \(path) cannot be used: \(error)")
+            throw .dataDirectory("the data directory \(path) cannot be used: \(Self.explain(error, in: path))")
         }
         throw .dataDirectory("the node's files in \(path) were removed during the start")
     }
@@ -86,7 +99,7 @@ struct DataDirectory {
             return try NodeHome.create(
                 record, joining: membership, cluster: cluster, ring: ring, in: path, on: fileSystem)
         } catch {
-            throw .dataDirectory("the data directory \(path) cannot be written: \(error)")
+            throw .dataDirectory("the data directory \(path) cannot be written: \(Self.explain(error, in: path))")
         }
     }
 }

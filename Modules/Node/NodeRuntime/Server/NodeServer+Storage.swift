@@ -58,7 +58,8 @@ extension NodeServer {
             }
             return (runner, inventory)
         } catch {
-            throw .dataDirectory("the data in \(directory.path) cannot be opened: \(error)")
+            let reason = DataDirectory.explain(error, in: directory.path)
+            throw .dataDirectory("the data in \(directory.path) cannot be opened: \(reason)")
         }
     }
 

@@ -65,6 +65,7 @@ struct NodeAssembly {
         let view: ClusterView = plane.view
         let control: ControlRunner = ControlRunner(
             machine: plane, eventLoop: loops[0], storage: storage, observers: observers, metrics: environment.metrics)
+        control.sharedSettings = configuration.sharedSettings
         let tracer: RequestTracer? = RequestTracer(configuration.tracing, node: name, cluster: configuration.cluster)
         let settings: ShardConfiguration = configuration.shard(
             bootID: home.record?.bootID ?? generator.next(), isTraced: tracer != nil)
@@ -95,10 +96,12 @@ struct NodeAssembly {
             seeds: GossipSeeds(configuration.seeds),
             inventory: inventory, randomSeed: generator.next())
         let nextStart = NextStartWatch(configuration, name: name, logger: observers.log?.logger)
+        let room = RoomWatch(name: name)
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
             storage.tick()
             nextStart.tick(beside: storage)
-            control.startProblems = nextStart.problems
+            room.tick(at: control)
+            control.diskProblems = nextStart.problems + room.problems
             backups.tick()
             service.archiveWatch.tick(at: service)
         }

@@ -117,8 +117,11 @@ struct NodeStartRunner {
             // The seed may be on this machine, although other members are not.
             let members = membership.records.filter { $0.effectiveState.isInRing }
             try await loopback?.check(members.map { Endpoint(host: $0.host, port: Int($0.port)) }, role: "member")
-            try await rejectTakenName(in: membership, reportsDead: configuration.replacedMember == nil)
-            let waits = configuration.joinMode == .manual && configuration.replacedMember == nil
+            // A supervisor cannot know whether a node with an empty directory had a predecessor of its name.
+            let lacksPredecessor = configuration.replacedMember == name && !members.contains { $0.name == name }
+            let replaced: String? = lacksPredecessor ? nil : configuration.replacedMember
+            try await rejectTakenName(in: membership, reportsDead: replaced == nil)
+            let waits = configuration.joinMode == .manual && replaced == nil
             if waits, let refusal = Capabilities.directives.refusal(by: membership.records) {
                 throw .configuration("--join manual: \(refusal)")
             }
@@ -127,7 +130,7 @@ struct NodeStartRunner {
                     "the cluster has no room for another member: its members, and the former ones whose places they have taken, are \(Membership.limit); let a member leave first"
                 )
             }
-            if let replaced = configuration.replacedMember {
+            if let replaced {
                 try await takePlace(of: replaced, in: &membership, exchange.configuration)
             }
         }

@@ -59,7 +59,8 @@ struct SecurityStart {
         do {
             return try body()
         } catch {
-            throw .dataDirectory("the data directory \(directory.path) cannot be used: \(error)")
+            let reason = DataDirectory.explain(error, in: directory.path)
+            throw .dataDirectory("the data directory \(directory.path) cannot be used: \(reason)")
         }
     }
 

@@ -249,6 +249,9 @@ final class StorageRunner: Sendable {
     /// The size of the log, or `nil` if the engine has none.
     var diskBytes: Int? { engine is MemoryEngine ? nil : statistics.logBytes }
 
+    /// Returns the room on the disk, unless the engine has none. It may wait for the disk.
+    func measureRoom() -> DiskRoom? { (engine as? LogEngine)?.measureRoom() }
+
     /// The operations and the number of reads that wait for the disk.
     var backlog: (writes: StoreAdmission, reads: Int) {
         (queue.withLock { $0.work.admission }, waitingReads.load(ordering: .relaxed))

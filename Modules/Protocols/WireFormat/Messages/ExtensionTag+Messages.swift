@@ -69,4 +69,8 @@ extension ExtensionTag {
     static let vitals: ExtensionTag = ExtensionTag(rawValue: 33)
     /// In the request of a ``MembershipExchange``: a `SickNote`.
     static let sickNote: ExtensionTag = ExtensionTag(rawValue: 34)
+    /// In ``NodeStatistics``: the room for new values on the disk, a varint.
+    static let freeBytes: ExtensionTag = ExtensionTag(rawValue: 35)
+    /// In ``NodeStatistics``: the settings that all members should share.
+    static let sharedSettings: ExtensionTag = ExtensionTag(rawValue: 36)
 }

@@ -28,6 +28,8 @@ public import StateMachines
 /// | extension | the node's problems: their number, then a kind and a message for each |
 /// | extension | keys that were expired early, a varint |
 /// | extension | the recent requests for databases and tables, one after the other |
+/// | extension | the room for new values, a varint |
+/// | extension | for each shared setting, its name with its length, and its value as a varint |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -69,6 +71,10 @@ public struct NodeStatistics: Hashable, Sendable {
     package var expiredEarly: UInt64 = 0
     /// The databases and the busiest tables that the node's clients have used recently.
     package var usage: [DataUsage] = []
+    /// The free bytes of the node's disk beside its reserve; `nil` without a disk, or from a release before 0.7.
+    package var freeBytes: UInt64?
+    /// The settings that all members should share, by their names.
+    package var sharedSettings: [String: UInt64] = [:]
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -140,6 +146,17 @@ public struct NodeStatistics: Hashable, Sendable {
                 for entry in usage { entry.encode(into: &field) }
             }
         }
+        if isExtended, let freeBytes {
+            buffer.writeExtension(.freeBytes) { $0.writeVarint(freeBytes) }
+        }
+        if isExtended, !sharedSettings.isEmpty {
+            buffer.writeExtension(.sharedSettings) { field in
+                for (name, value) in sharedSettings.sorted(by: { $0.key < $1.key }) {
+                    field.writePrefixed(name)
+                    field.writeVarint(value)
+                }
+            }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -172,6 +189,14 @@ public struct NodeStatistics: Hashable, Sendable {
             case .expiredEarly: expiredEarly = try field.decodeVarint("keys that were expired early")
             case .usage:
                 while field.readableBytes > 0 { usage.append(try DataUsage(decoding: &field)) }
+            case .freeBytes: freeBytes = try field.decodeVarint("the room on the disk")
+            case .sharedSettings:
+                var last = ""
+                while field.readableBytes > 0 {
+                    let name = try field.decodePrefixedString(limit: 64, "the name of a setting")
+                    guard exchange(&last, with: name) < name else { throw .invalid("the order of the settings") }
+                    sharedSettings[name] = try field.decodeVarint("the value of a setting")
+                }
             default: break
             }
         }

@@ -10,13 +10,15 @@ enum CheckpointCalls {
     }
 
     /// Stores `New` if the checkpoint is `Old`. Either is left out for none. The reply has what is stored afterwards.
-    static func swap(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
+    static func swap(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         func value(_ name: String) throws(TableError) -> ByteBuffer? {
             (try given[name]?.text(1...StreamCheckpoint.byteLimit)).map { ByteBuffer(string: $0) }
         }
         let name: String = try given.required("Name").text(1...255)
+        let table: String = try given.tableName()
+        let caller: TriggerCaller = TriggerCaller(name: origin.caller, mayWriteTable: origin.mayWrite(table))
         return try translate(
-            .swapCheckpoint(table: given.tableName(), name: name, old: value("Old"), new: value("New")), given)
+            .swapCheckpoint(table: table, name: name, old: value("Old"), new: value("New"), by: caller), given)
     }
 
     private static func translate(_ request: StreamRequest, _ given: Parameters) throws(TableError) -> Translation {
@@ -28,7 +30,10 @@ enum CheckpointCalls {
                 json.objects("Checkpoints", all) { json, checkpoint in
                     json.write("Name", checkpoint.name)
                     json.write("Value", String(buffer: checkpoint.value))
+                    if checkpoint.hasLapsed { json.write("HasLapsed", literal: true) }
                 }
+            case .stream(.claimed(let creator)):
+                throw DynamoReply(error: "AccessDeniedException", "the token \(creator) has created this trigger")
             default: throw Translation.mismatch
             }
         }

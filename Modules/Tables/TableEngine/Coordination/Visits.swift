@@ -11,6 +11,7 @@ struct Visits {
 
     let catalogue: Catalogue
     private let outboxes: OutboxUpkeep = OutboxUpkeep()
+    private let triggers: TriggerSurvey = TriggerSurvey()
 
     private var calls: Calls { catalogue.calls }
 
@@ -27,6 +28,7 @@ struct Visits {
         case .shard(let shard):
             tidy(shard, ifBehind: { wait = .zero }, then: end)
         case .log:
+            triggers.begin(in: group, through: calls)
             calls.send(TidyLogs(), to: group) { next($0.map { $0 ? .zero : nil }.mapError(\.cause)) }
         }
     }
@@ -35,7 +37,7 @@ struct Visits {
     private func tidy(_ shard: Int, ifBehind: @escaping () -> Void, then next: @escaping Ending) {
         calls.send(Tidy(finished: calls.takeFinished(in: shard)), to: .shard(shard)) { result in
             guard case .success(let found) = result else { return next(result.setback) }
-            var stall = outboxes.empty(found.outboxes, in: shard, through: calls)
+            let stall = outboxes.empty(found.outboxes, in: shard, through: calls)
             // Intents and records name their shards, so any sharding will do.
             let errand: Errand = Errand(calls, version: calls.latestVersion, sharding: .standard)
             // Each attempt by itself, so that one with a shard that is down does not hold up the others.
@@ -48,11 +50,7 @@ struct Visits {
                     if setback == nil, found.committed.count == Tidy.attemptLimit {
                         return tidy(shard, ifBehind: ifBehind, then: next)
                     }
-                    expire(found.expiring, in: shard) {
-                        // A failure would delay the next visit.
-                        stall = nil
-                        ifBehind()
-                    } then: { expiry in
+                    expire(found.expiring, in: shard, ifBehind: ifBehind) { expiry in
                         next(settled.setback ?? setback ?? expiry ?? stall.map { .failed(.notApplied($0)) })
                     }
                 }

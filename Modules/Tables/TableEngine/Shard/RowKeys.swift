@@ -24,6 +24,7 @@ package enum RowKeys {
         case log = 15
         case logged = 16
         case dating = 17
+        case claim = 18
     }
 
     static let hashes: Range<Int> = 0..<1 << 32

@@ -67,6 +67,10 @@ enum StepKind: Int {
     case breakStream = 47
     case mendLogs = 48
     case dropStrayRecords = 49
+    case swapOwnCheckpoint = 50
+    case listTriggers = 51
+    case measureBacklogs = 52
+    case trimLog = 53
 
     /// Whether the step runs even if the group's state is lost.
     var expectsLoss: Bool { self == .findGaps || self == .mend || self == .mendLogs || self == .readRest }
@@ -166,6 +170,10 @@ package enum TableInterpreter {
         case .breakStream: try run(BreakStream.self)
         case .mendLogs: try run(MendLogs.self)
         case .dropStrayRecords: try run(DropStrayRecords.self)
+        case .swapOwnCheckpoint: try run(SwapOwnCheckpoint.self)
+        case .listTriggers: try run(ListTriggers.self)
+        case .measureBacklogs: try run(MeasureBacklogs.self)
+        case .trimLog: try run(TrimLog.self)
         }
         guard output.readableBytes <= outputLimit else {
             throw GroupFailure(.tooLarge, "the reply has more than \(outputLimit) bytes")

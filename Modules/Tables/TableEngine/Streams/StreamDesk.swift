@@ -36,16 +36,29 @@ final class StreamDesk {
             list(table, else: reply) { self.measure($0, then: reply) }
         case .purge(let table):
             list(table, else: reply) { self.purge($0, then: reply) }
+        case .listCheckpoints(let table) where calls.capabilities.tendsTriggers:
+            calls.send(ListTriggers(table: table), to: StreamCheckpoint.group(of: table)) {
+                reply($0.map { .checkpoints($0.map(\.checkpoint)) })
+            }
         case .listCheckpoints(let table):
             calls.send(ListCheckpoints(table: table), to: StreamCheckpoint.group(of: table)) {
                 reply(self.emptyIfUnsupported($0).map(StreamAnswer.checkpoints))
             }
-        case .swapCheckpoint(let table, let name, let old, let new):
-            if let refusal = calls.capabilities.streamRefusal {
-                return reply(.failure(.failed(.refused(.validation(refusal)))))
-            }
-            let step = SwapCheckpoint(table: table, name: name, old: old, new: new)
-            calls.send(step, to: StreamCheckpoint.group(of: table)) { reply($0.map(StreamAnswer.checkpoint)) }
+        case .swapCheckpoint(let table, let name, let old, let new, let caller):
+            swap(SwapCheckpoint(table: table, name: name, old: old, new: new), for: caller, then: reply)
+        }
+    }
+
+    private func swap(_ step: SwapCheckpoint, for caller: TriggerCaller, then reply: @escaping Reply) {
+        if let refusal = calls.capabilities.streamRefusal {
+            return reply(.failure(.failed(.refused(.validation(refusal)))))
+        }
+        let group = StreamCheckpoint.group(of: step.table)
+        guard calls.capabilities.tendsTriggers else {
+            return calls.send(step, to: group) { reply($0.map(StreamAnswer.checkpoint)) }
+        }
+        calls.send(SwapOwnCheckpoint(swap: step, caller: caller), to: group) { result in
+            reply(result.map { $0.creator.map(StreamAnswer.claimed) ?? .checkpoint($0.value) })
         }
     }
 

@@ -27,8 +27,9 @@ package enum StreamRequest: Sendable {
     case purge(table: String)
     /// Answered by `checkpoints`, in the order of their names.
     case listCheckpoints(table: String)
-    /// Replaces a checkpoint if it is `old`. Answered by `checkpoint`, with what is stored afterwards.
-    case swapCheckpoint(table: String, name: String, old: ByteBuffer?, new: ByteBuffer?)
+    /// Replaces a checkpoint if it is `old`. Answered by `checkpoint`, with what is stored afterwards, or `claimed`.
+    case swapCheckpoint(
+        table: String, name: String, old: ByteBuffer?, new: ByteBuffer?, by: TriggerCaller = TriggerCaller())
 }
 
 package enum StreamAnswer: Equatable, Sendable {
@@ -44,6 +45,8 @@ package enum StreamAnswer: Equatable, Sendable {
     case sizes([StreamSize])
     case checkpoints([StreamCheckpoint])
     case checkpoint(ByteBuffer?)
+    /// Another token has created the checkpoint.
+    case claimed(by: String)
 }
 
 /// The place of a reader. It is valid at any node.

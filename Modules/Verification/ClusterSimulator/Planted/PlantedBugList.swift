@@ -236,6 +236,7 @@ enum PlantedBugList {
         ),
         (.streamLoss, [.lossKeepsStream, .lostRecordsAreSkipped]),
         (.drainedStream, [.recordsKeepDiskFull]),
+        (.relievedStream, [.recordsFillDisk, .reliefIgnoresTriggers]),
         (
             .snapshots,
             [

@@ -130,6 +130,8 @@ package enum Script: String, CaseIterable, Sendable {
     case streamLoss
     /// Deletes empty a table with a stream on full disks (``DrainDrill``).
     case drainedStream
+    /// Records fill the disks, while a trigger stands still (``ReliefScript``).
+    case relievedStream
     /// Points fall between the steps of slow transactions (``ArchiveDrill``).
     case snapshots
     /// Two archivers meet the mishap that the seed chooses.
@@ -183,6 +185,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .streams: TableDrill(hasStreams: true, seed: seed).run(isBrief: true)
         case .streamRaces: StreamScript.run(seed: seed)
         case .streamLoss: LossDrill(hasStream: true, seed: seed).run()
+        case .relievedStream: ReliefScript(seed: seed).run()
         case .drainedStream: DrainDrill(filling: .disks, hasStream: true, seed: seed).run()
         case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
         case .archive: ArchiveDrill(seed: seed).run()
@@ -263,7 +266,9 @@ package enum Script: String, CaseIterable, Sendable {
         case .rollingRestart: try DegradedScripts(key: key).rollRestart()
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
-        case .triggers, .drainedDisks, .drainedMemory, .drainedStream, .streams, .streamRaces, .streamLoss: break
+        case .triggers, .drainedDisks, .drainedMemory, .drainedStream, .relievedStream, .streams, .streamRaces,
+            .streamLoss:
+            break
         case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)

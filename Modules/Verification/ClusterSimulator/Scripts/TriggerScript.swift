@@ -3,6 +3,7 @@ import GroupSnapshots
 import Histories
 import IdealComponents
 import StateMachines
+import TableEngine
 import TableTriggers
 
 /// Three copies of a trigger are killed, paused, stopped and cut off. Their calls are lost or late, their function

@@ -45,6 +45,7 @@ final class TableNodes {
         isUpgrading = generator.chance(1, in: 4)
         limits.shardCount = 2 << generator.below(settingsDiffer ? 3 : 2)
         if settingsDiffer, generator.chance(1, in: 32) { limits.shardCount = Sharding.standard.count }
+        limits.keptRecordBytes = 512
         limits.draftAge = 2000 << generator.below(6)
         limits.batchItems = 1 << generator.below(6)
         limits.batchIntents = 1 << generator.below(8)
@@ -85,6 +86,10 @@ final class TableNodes {
         deliver(.visitIsDue(group), to: node, life: cluster.life(of: node))
     }
 
+    func note(_ room: StoreRoom, at node: Int) {
+        deliver(.roomIsKnown(room, logs: TableGroup.logs), to: node, life: cluster.life(of: node))
+    }
+
     func interpret(_ program: ByteBuffer, on rows: GroupRows, of group: ByteBuffer) throws(GroupFailure) -> ProgramEnd {
         guard program.readableBytes > 0 else {
             censuses.append(try ShardCensus(of: rows))
@@ -120,6 +125,7 @@ final class TableNodes {
         guard let (plane, timer) = planes[node]?.loops[loop] else { return }
         if isUpgrading, case .requested? = event { plane.capabilities.countsAttempts = generator.chance(1, in: 2) }
         plane.capabilities.limitsOutputs = true
+        plane.capabilities.tendsTriggers = true
         plane.capabilities.sharesCommits = !isUpgrading || generator.chance(1, in: 2)
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
@@ -140,7 +146,7 @@ final class TableNodes {
                 request.next(outcome)
             case .endVisit(let group, let result):
                 endVisit(group, result, node)
-            case .reportCollision, .reportShards:
+            case .reportCollision, .reportShards, .reportTriggers:
                 break
             case .perform(let request, let group, let call):
                 cluster.perform(request, on: group, at: node) { [unowned self] in

@@ -23,8 +23,9 @@ struct AppendNotes: Step {
         for run in runs { try log.append(run, in: context) }
         if log.extent != before {
             // Deletes would not free a full disk if their records took the place of their items.
-            if context.rows.isStoreFull, !PlantedBug.recordsKeepDiskFull.isPlanted {
-                try log.free(2 &* (log.extent.end &- before.end), in: context)
+            let excess = log.extent.byteCount - min(context.limits.keptRecordBytes, log.extent.byteCount)
+            if context.rows.isStoreFull, excess > 0, !PlantedBug.recordsKeepDiskFull.isPlanted {
+                try log.free(min(2 &* (log.extent.end &- before.end), excess), in: context)
             }
             try log.store(in: context)
         }

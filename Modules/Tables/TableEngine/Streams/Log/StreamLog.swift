@@ -122,7 +122,7 @@ struct StreamLog {
         return log
     }
 
-    private func firstRecord(after position: UInt64, in context: StepContext) throws(GroupFailure)
+    func firstRecord(after position: UInt64, in context: StepContext) throws(GroupFailure)
         -> (start: UInt64, end: UInt64, time: UInt64)?
     {
         guard var row = try context.rows.rows(in: records(after: position), limit: 1).first else { return nil }

@@ -2,7 +2,7 @@ import RowGroups
 import StateMachines
 import TableItems
 
-/// What a reader of a table's streams has stored under a name. It outlasts them, and the engine does not read it.
+/// What a reader of a table's streams has stored under a name. It outlasts them.
 package struct StreamCheckpoint: Equatable, Sendable {
     /// The most that a name and its value may have together.
     package static let byteLimit: Int = 1024
@@ -12,6 +12,8 @@ package struct StreamCheckpoint: Equatable, Sendable {
 
     package let name: String
     package let value: ByteBuffer
+    /// Whether it is that of a trigger whose holder has let the lease run out. This is not stored.
+    package internal(set) var hasLapsed: Bool = false
 
     static func group(of table: String) -> TableGroup {
         .home(ofStream: UInt64(RowKeys.hash(of: ByteBuffer(string: table))))
@@ -19,7 +21,7 @@ package struct StreamCheckpoint: Equatable, Sendable {
 
     static func keys(of table: String) -> KeyRange { KeyRange(prefix: key("", of: table)) }
 
-    fileprivate static func key(_ name: String, of table: String) -> ByteBuffer {
+    static func key(_ name: String, of table: String) -> ByteBuffer {
         RowKeys.key(.checkpoint, rest: ByteBuffer(string: "\(table)\0\(name)"))
     }
 }

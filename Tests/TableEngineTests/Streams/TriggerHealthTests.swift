@@ -1,0 +1,109 @@
+import IdealComponents
+import StateMachines
+import TableItems
+import Testing
+
+@testable import TableEngine
+
+@Suite struct TriggerHealthTests {
+    private let rig = StreamRig { $0.keptRecordBytes = 60 }
+    private var shop: Shop { rig.shop }
+
+    init() { for plane in rig.shop.tables.planes { plane.capabilities.tendsTriggers = true } }
+
+    @discardableResult
+    private func save(
+        _ name: String = "mailer", at record: UInt64?, holder: String? = nil, by caller: TriggerCaller = TriggerCaller()
+    ) throws -> StreamAnswer {
+        guard case .checkpoints(let all) = try shop.ask(.listCheckpoints(table: "t")) else { throw Shop.fault }
+        var checkpoint = TriggerCheckpoint(position: TriggerPosition(stream: try shop.stream().name.label, record: 0))
+        (checkpoint.position.record, checkpoint.holder, checkpoint.lease) = (record ?? 0, holder, .seconds(15))
+        let new = record.map { _ in bytes(checkpoint.text) }
+        return try shop.ask(
+            .swapCheckpoint(table: "t", name: name, old: all.first { $0.name == name }?.value, new: new, by: caller))
+    }
+
+    private func standing(after time: Duration = .seconds(10)) throws -> TriggerStanding {
+        shop.tables.wait(time)
+        return try #require(shop.tables.triggers[StreamCheckpoint.group(of: "t")]?.first)
+    }
+
+    private func measure(_ room: StoreRoom, for seconds: Int) {
+        for _ in 0..<seconds {
+            shop.tables.wait(.seconds(1))
+            shop.tables.note(room)
+        }
+    }
+
+    @Test func `a name belongs to the token that has created it, and to the table's writers`() throws {
+        let (owner, analyst) = (
+            TriggerCaller(name: "shop", mayWriteTable: false), TriggerCaller(name: "analyst", mayWriteTable: false)
+        )
+        try save(at: 0, by: owner)
+        #expect(try save(at: 5, by: analyst) == .claimed(by: "shop"))
+        #expect(try save(at: nil, by: analyst) == .claimed(by: "shop"))
+        #expect(try save(at: 6, by: TriggerCaller(name: "admin")) != .claimed(by: "shop"))
+        #expect(try save(at: nil, by: owner) == .checkpoint(nil))
+        #expect(try rig.rows(.claim).isEmpty)
+        #expect(try save(at: 0, by: analyst) != .claimed(by: "shop"))
+    }
+
+    @Test func `a name of an earlier release stays open to all readers`() throws {
+        shop.tables.planes[0].capabilities.tendsTriggers = false
+        try save(at: 0)
+        shop.tables.planes[0].capabilities.tendsTriggers = true
+        for name in ["first", "second"] {
+            #expect(try save(at: 1, by: TriggerCaller(name: name, mayWriteTable: false)) != .claimed(by: "first"))
+        }
+        #expect(try rig.rows(.claim).count == 1)
+    }
+
+    @Test func `a survey has the backlog, a lease that has run out, missed records, and a missing stream`() throws {
+        shop.insert(0..<3)
+        try save(at: shop.read().records[0].position, holder: "host")
+        var found = try standing()
+        #expect(found.isRunning && found.hasStream && found.recordsBehind == 2 && found.gaps == 0)
+        found = try standing(after: .seconds(100))
+        #expect(!found.isRunning && Duration.seconds(110)..<Duration.seconds(112) ~= found.lag)
+        try shop.ask(.purge(table: "t"))
+        found = try standing()
+        #expect(found.hasMissedRecords && found.gaps == 1 && found.recordsBehind == 0)
+        shop.disable()
+        #expect(try !standing().hasStream)
+        shop.enable()
+        shop.insert(3..<4)
+        found = try standing()
+        #expect(found.hasStream && found.gaps == 2 && found.recordsBehind == 1)
+    }
+
+    @Test func `a disk that runs low costs only the records that all triggers have had`() throws {
+        shop.insert(0..<40)
+        let records = try shop.read().records
+        try save("fast", at: records[39].position)
+        try save("slow", at: records[19].position)
+        measure(.ample, for: 30)
+        #expect(try shop.extent().start == 0)
+        measure(.low, for: 60)
+        #expect(try shop.extent().start == records[19].position)
+    }
+
+    @Test func `a disk that stays full costs the other records too, except for the newest`() throws {
+        shop.insert(0..<40)
+        measure(.exhausted, for: 14)
+        measure(.low, for: 1)
+        measure(.exhausted, for: 14)
+        #expect(try shop.extent().recordCount == 40)
+        measure(.exhausted, for: 6)
+        #expect(try 19...21 ~= shop.extent().recordCount)
+        measure(.exhausted, for: 200)
+        #expect(try 60..<120 ~= shop.extent().byteCount)
+    }
+
+    @Test func `on a full disk, a prompt reader gets the records of deletes`() throws {
+        shop.insert(0..<1)
+        let iterator = try shop.seek(.latest)
+        rig.isFull = true
+        #expect(shop.write([delete("k0")]) == "written")
+        #expect(try shop.read(iterator).records.count == 1)
+    }
+}
