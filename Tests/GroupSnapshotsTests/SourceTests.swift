@@ -1,11 +1,11 @@
 import IdealComponents
-import RowGroups
 import StateMachines
 import TableEngine
 import TableItems
 import Testing
 
 @testable import GroupSnapshots
+@testable import RowGroups
 
 @Suite struct SourceTests {
     private let bank: Bank
@@ -134,6 +134,16 @@ import Testing
         for count in golden.indices {
             #expect(throws: DecodingFailure.self) { try Snapshot(packed: ByteBuffer(bytes: golden[..<count])) }
         }
+    }
+
+    @Test func `a pin asks its group to hold writes back`() throws {
+        var (group, holds) = (IdealGroup(), [Duration?]())
+        _ = try group.run(seed: 1) { rows throws(GroupFailure) in
+            _ = try TakePin(attempt: 1, replaced: [], hold: .milliseconds(70)).run(on: rows)
+            holds = rows.holdRequests.map(\.duration)
+            return ProgramEnd(ByteBuffer())
+        }
+        #expect(holds == [.milliseconds(70)])
     }
 
     @Test func aTruncatedStepIsRefused() {

@@ -41,6 +41,24 @@ import WireFormat
         #expect(try cluster.get("key", of: 0, RequestOptions(read: .all)).values == ["value"])
     }
 
+    @Test(arguments: [0, 3])
+    func `the longest setting counts, until its member restarts with a shorter one`(factor: Int) throws {
+        let cluster = try cluster("aaaaa")
+        func restart(with factor: Int) throws {
+            cluster.crash(0)
+            cluster.hosts[0].evictionFactor = factor
+            try cluster.start(0)
+        }
+        try restart(with: factor)
+        cluster.rest()
+        cluster.crash(3)
+        cluster.run(.seconds(80))
+        #expect(removed(cluster).isEmpty)
+        if factor == 0 { try restart(with: 1) }
+        cluster.run(.seconds(factor == 0 ? 15 : 40))
+        #expect(removed(cluster) == [3])
+    }
+
     @Test func `a member that others can reach is not removed`() throws {
         let cluster = try cluster("aaaa")
         cluster.partition([0], from: [3])

@@ -50,6 +50,7 @@ import Testing
         "SENTINEL FAILOVER m",
     ])
     func `anything else is an error, also for a subscriber`(command: String) throws {
+        watch.choose(from: [otherID: other], isSettled: true)
         let client = try connect()
         #expect(client.send(command).hasPrefix("-ERR"))
         client.send("SUBSCRIBE +switch-master")
@@ -60,9 +61,9 @@ import Testing
         let client = try connect(reception: ChannelGrantTests.Guest()) { operation, context in
             context.caller?.may(operation) == true ? nil : .denied("no grant")
         }
-        #expect(client.send("SENTINEL MASTERS").hasPrefix("-NOAUTH"))
         watch.adopt(.whole)
         watch.choose(from: [.zero: watch.own], isSettled: true)
+        #expect(client.send("SENTINEL MASTERS").hasPrefix("-NOAUTH"))
         client.send("AUTH keys", "PSUBSCRIBE *")
         node.deliver(ByteBuffer(string: "other"), to: "keys")
         watch.choose(from: [otherID: other], isSettled: true)
@@ -75,8 +76,8 @@ import Testing
         #expect(atomic.send("ROLE") == "*3|$6|master|:0|*0|")
         watch.adopt(.cutOff)
         watch.choose(from: [.zero: watch.own], isSettled: true)
-        #expect(sentinel.send("SENTINEL get-master-addr-by-name m") == "*-1|")
-        #expect(sentinel.send("SENTINEL MASTERS").contains("|s_down,master|"))
+        #expect(sentinel.send("INFO").contains("status=sdown"))
+        #expect(sentinel.send("PING", "SENTINEL MASTERS") == "" && !sentinel.channel.isActive)
         #expect(atomic.send("ROLE").hasPrefix("*5|$5|slave|"))
         #expect(atomic.send("INFO replication").contains("role:slave|"))
     }
@@ -98,10 +99,29 @@ import Testing
         #expect(client.send("SENTINEL CKQUORUM m").hasPrefix("-NOQUORUM"))
     }
 
-    @Test func `a master that is lost is no longer named`() throws {
+    @Test func `a master that is lost is no longer named, and only a subscriber stays`() throws {
+        let (client, subscriber) = (try connect(), try connect())
         watch.choose(from: [otherID: other], isSettled: true)
+        subscriber.send("SUBSCRIBE +switch-master")
         watch.choose(from: [:], isSettled: true)
-        #expect(try connect().send("SENTINEL get-master-addr-by-name m") == "*-1|")
+        #expect(client.send("SENTINEL get-master-addr-by-name m") == "" && !client.channel.isActive)
+        #expect(subscriber.send("PING").contains("pong"))
+    }
+
+    @Test(arguments: [false, true])
+    func `a node that is cut off closes the connections that would wait in vain`(reconnects: Bool) throws {
+        var configuration = RedisAPIConfiguration()
+        (configuration.isAtomic, configuration.failover) = (true, watch)
+        configuration.reconnectsInOutage = reconnects
+        let clients = try (0..<2).map { _ in try TestConnection(to: node, configuration: configuration) }
+        watch.adopt(.whole)
+        clients[0].send("SUBSCRIBE news")
+        clients[1].send("PING")
+        for client in clients { client.wait(.seconds(6)) }
+        #expect(clients.map(\.channel.isActive) == [true, true])
+        watch.adopt(.cutOff)
+        for client in clients { client.wait(.seconds(6)) }
+        #expect(clients.map(\.channel.isActive) == [!reconnects, true])
     }
 
     @Test func `a node keeps its rank while it serves, and loses it by a stall`() async {

@@ -75,4 +75,15 @@ import Testing
         database.run(line)
         #expect((transact("SETEX result 60 \(large.prefix(34_000))") == refusal) == isRefused)
     }
+
+    @Test(arguments: [(#""4d2a""#, false), ("null", true)])
+    func `a message that a job of Celery sends is stored, even beside a producer`(parent: String, isRefused: Bool) {
+        let message = #"{"body": "e30=", "headers": {"root_id": "4d2a", "parent_id": \#(parent)}}"#
+        let push = arguments("LPUSH jobs") + [ByteBuffer(string: message)]
+        for _ in 0..<50 {
+            #expect(transact("LPUSH jobs d") == refusal)
+            #expect(
+                (database.perform(.transaction([.command(push)], watching: [], stamps: [])) == refusal) == isRefused)
+        }
+    }
 }

@@ -73,4 +73,36 @@ import Testing
         streams.run(3)
         #expect(copy.batches == [[0], [0], [1], [1], [2], [3]] && copy.skipped.isEmpty)
     }
+
+    @Test func `the next batch is read while the function runs`() {
+        let copy = TriggerCopy(on: streams) { $0.batchSize = 2 }
+        copy.runTime = .seconds(1)
+        streams.run(0.5)
+        // A read takes longer than the rest of this test from now on, and so does any swap but the first.
+        var calls = 0
+        copy.port.disturb = { fate in
+            calls += 1
+            if calls > 1 { fate.delay = .seconds(5) }
+        }
+        streams.run(1)
+        #expect(copy.batches == [[0, 1], [2, 3]])
+    }
+
+    @Test func `a new name can begin after the newest record, and an old one goes on`() {
+        let first = TriggerCopy(on: streams) { $0.beginsAtEnd = true }
+        streams.run(1)
+        first.job?.stop()
+        streams.run(1)
+        streams.write(2)
+        let second = TriggerCopy(on: streams) { $0.beginsAtEnd = true }
+        streams.run(1)
+        #expect(first.batches.isEmpty && second.batches == [[4, 5]])
+    }
+
+    @Test func `the good part of a failed batch is saved before the pause`() {
+        let copy = TriggerCopy(on: streams)
+        copy.function.finish = { _ in .returned(failures: [streams.written[2].record]) }
+        streams.run(1)
+        #expect(streams.stored?.position == streams.written[1])
+    }
 }

@@ -114,6 +114,7 @@ final class ArchiveSource: RestoreSource {
         if table.asksForEncryption { console.remark(onEncryptionOf: table.schema.name, through: links) }
         return try await ArchivedTableRestore(table, from: items, source: file.id, through: links) {
             self.point.timeToLiveOff[table.schema.name] = dropped
+            if items.part.hasStream { self.point.streamsOff.append(table.schema.name) }
         }
     }
 

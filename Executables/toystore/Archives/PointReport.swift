@@ -18,6 +18,8 @@ struct PointReport: Encodable {
     var expiredKeys: Int = 0
     /// The restored tables whose time to live is off, with the attribute that it had.
     var timeToLiveOff: [String: String] = [:]
+    /// The restored tables that had a stream, and have none now.
+    var streamsOff: [String] = []
 
     init(
         _ point: PointName, of label: ArchiveLabel, heldUntil: UInt64, olderBecause: Reason?, namedBackup: String? = nil
@@ -45,7 +47,7 @@ struct PointReport: Encodable {
         case nil: break
         }
         if expiredKeys > 0 { lines.append("\(Quantity.keys(expiredKeys)) expired before the restore") }
-        return lines
+        return lines + streamsOff.map { TableDefinition.note(onStreamOf: $0) }
             + timeToLiveOff.map { "the time to live of \($0) is off; in the archive, it uses \"\($1)\"" }.sorted()
     }
 }

@@ -10,6 +10,8 @@ struct PromotionReport: Encodable {
     /// Why later points of the archive, if it has any, were not applied.
     let problem: String?
     let unconfirmedMembers: [String]
+    /// The first tables that had a stream at the source, and have none here.
+    let streamsOff: [String]
 
     init(_ record: StandbyRecord, setback: FollowFailure?, unconfirmed: [String]) {
         let isWhole = record.incompleteness == nil
@@ -18,6 +20,7 @@ struct PromotionReport: Encodable {
         loss = record.incompleteness
         problem = setback?.description
         unconfirmedMembers = unconfirmed
+        streamsOff = record.streams
     }
 
     var text: String {
@@ -30,6 +33,8 @@ struct PromotionReport: Encodable {
             lines.append("data of the archive may be missing, and transactions, indexes and queues may be torn")
         }
         if let problem { lines.append("the archive may have later changes, but \(problem)") }
+        lines += streamsOff.map { TableDefinition.note(onStreamOf: $0) }
+        if streamsOff.count == StandbyRecord.streamLimit { lines.append("the streams of further tables may be off") }
         if !unconfirmedMembers.isEmpty {
             lines.append(
                 "these members refuse clients until they learn of it: \(unconfirmedMembers.joined(separator: ", "))")

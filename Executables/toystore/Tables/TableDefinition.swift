@@ -14,6 +14,11 @@ struct TableDefinition: Sendable {
         keyNames = Self.keyNames(of: table)
     }
 
+    /// Returns the line for a table whose copy was made while it had a stream.
+    static func note(onStreamOf table: String) -> String {
+        "the stream of \(table) is off: enable a new one with UpdateTable"
+    }
+
     /// Returns the key of a table or an index.
     static func keyNames(of description: JSONSlice) -> [String] {
         description["KeySchema"]?.elements.compactMap { $0["AttributeName"]?.string } ?? []

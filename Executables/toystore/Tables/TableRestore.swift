@@ -63,6 +63,7 @@ struct TableRestore: RestoreTarget {
         if let attribute = definition.expiryAttribute, !keepsExpiry {
             console.remark("the time to live of \(table.name) is off; in the backup, it uses \(attribute)\n")
         }
+        if definition.hasStream, !hasStream { console.remark(TableDefinition.note(onStreamOf: table.name) + "\n") }
         return true
     }
 

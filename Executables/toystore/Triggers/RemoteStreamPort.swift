@@ -21,6 +21,10 @@ final class RemoteStreamPort: StreamPort {
         call(then: reply) { try await $0.start(of: stream) }
     }
 
+    func findEnd(of stream: UInt64, then reply: @escaping StreamReply<TriggerPosition>) {
+        call(then: reply) { TriggerPosition(stream: stream, record: try await $0.end(of: stream)) }
+    }
+
     func read(
         after start: TriggerPosition, iterator: String?, limit: Int, then reply: @escaping StreamReply<TriggerPage>
     ) {

@@ -85,7 +85,7 @@ struct RemoteStreams: Sendable {
         return try required(reply["ShardIterator"])
     }
 
-    private func end(of stream: UInt64) async throws(StreamFailure) -> UInt64 {
+    func end(of stream: UInt64) async throws(StreamFailure) -> UInt64 {
         let given: [(String, JSONSlice?)] = [("StreamArn", arn(of: stream)), ("WithExtent", JSONSlice("true"))]
         let reply: JSONSlice = try await members.call("DescribeStream", given)
         // An empty stream does not have a valid number.

@@ -53,6 +53,8 @@ struct Trigger: Verb {
             "When another copy takes over from a silent one: 2s to 1h. (default: 15s)", valueName: "duration"),
         transform: Parse.waitingTime)
     var lease: Duration?
+    @Flag(help: "Let a new name begin after the newest record. It changes nothing for an existing one.")
+    var latest: Bool = false
     @Flag(help: "List the triggers of the table, with their lag.")
     var list: Bool = false
     @Flag(help: "Remove the name and its position. Its running copies end.")
@@ -66,6 +68,7 @@ struct Trigger: Verb {
         settings.timeout = functionTimeout ?? settings.timeout
         settings.attemptLimit = maxAttempts
         settings.lease = lease ?? settings.lease
+        settings.beginsAtEnd = latest
         return settings
     }
 
@@ -99,7 +102,7 @@ struct Trigger: Verb {
         if let name, name.isEmpty || (try? TableName.parsePrefix(name)) == nil {
             return "a trigger's name has 1 to 255 letters, digits, or any of . _ -"
         }
-        if list || remove, batchSize ?? maxAttempts != nil || functionTimeout ?? lease != nil {
+        if list || remove, latest || batchSize ?? maxAttempts != nil || functionTimeout ?? lease != nil {
             return "--list and --remove do not take the options of a running trigger."
         }
         if !TriggerSettings.batchSizes.contains(settings.batchSize) { return "--batch-size is 1 to 1000." }

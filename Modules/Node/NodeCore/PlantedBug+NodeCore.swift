@@ -61,6 +61,8 @@ extension PlantedBug {
     package static var absencesAddUp: PlantedBug { PlantedBug() }
     /// Two members are evicted that may be the only ones with an acknowledged write.
     package static var evictionLeavesOneCopy: PlantedBug { PlantedBug() }
+    /// A node evicts a member after its own `--evict-after`, although another member has a longer one.
+    package static var shortestEvictionCounts: PlantedBug { PlantedBug() }
     /// A member is stopped before the others know that it has left, so that they wait for it for good.
     package static var stopsBeforeOthersKnow: PlantedBug { PlantedBug() }
     /// Anti-entropy does not exchange deleted keys.

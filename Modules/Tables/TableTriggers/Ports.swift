@@ -45,6 +45,8 @@ package protocol StreamPort: AnyObject {
     func listStreams(then reply: @escaping StreamReply<[UInt64]>)
     /// Finds the place before the oldest record that a stream still has.
     func findStart(of stream: UInt64, then reply: @escaping StreamReply<TriggerPosition>)
+    /// Finds the place after the newest record of a stream.
+    func findEnd(of stream: UInt64, then reply: @escaping StreamReply<TriggerPosition>)
     /// Reads the records after a position, with the iterator for it if there is one.
     func read(
         after position: TriggerPosition, iterator: String?, limit: Int, then reply: @escaping StreamReply<TriggerPage>)

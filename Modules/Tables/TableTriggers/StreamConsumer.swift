@@ -39,12 +39,17 @@ final class StreamConsumer {
         ask { [self] reply in
             context.streams.read(after: position, iterator: iterator, limit: retries.batchSize, then: reply)
         } then: { [self] (page: TriggerPage) in
-            reportProgress(before: page)
-            guard page.records.isEmpty else { return deliver(page) }
-            guard page.next == nil else { return after(Self.pollPause) { self.read(at: page.next) } }
-            context.report(.streamEnded(position.stream))
-            findSuccessor()
+            handle(page)
         }
+    }
+
+    private func handle(_ page: TriggerPage) {
+        guard !isStopped else { return }
+        reportProgress(before: page)
+        guard page.records.isEmpty else { return deliver(page) }
+        guard page.next == nil else { return after(Self.pollPause) { self.read(at: page.next) } }
+        context.report(.streamEnded(position.stream))
+        findSuccessor()
     }
 
     private func deliver(_ page: TriggerPage) {
@@ -56,19 +61,27 @@ final class StreamConsumer {
             lease.checkpoint.position = last.position
             return lease.save { self.deliver(page) }
         }
+        // After a failure, the size of the next batch depends on this one.
+        let size: Int = context.settings.batchSize
+        let ahead = retries.batchSize == size ? PageAhead(after: page, limit: size, from: context.streams) : nil
         let run: Delivery = Delivery(leasedUntil: lease.deadline, in: context)
         delivery = run
         run.run(page.records) { [self] outcome in
             delivery = nil
-            apply(retries.judge(outcome, of: page.records), to: page)
+            apply(retries.judge(outcome, of: page.records), to: page, before: ahead)
         }
     }
 
-    private func apply(_ verdict: Retries.Verdict, to page: TriggerPage) {
+    private func apply(_ verdict: Retries.Verdict, to page: TriggerPage, before ahead: PageAhead?) {
         deliveredCount += verdict.done
         if verdict.done > 0 { lease.checkpoint.position = page.records[verdict.done - 1].position }
         if let next = stopped.take() { return next() }
-        guard let reason = verdict.failure else { return lease.save { self.read(at: page.next) } }
+        guard let reason = verdict.failure else {
+            return lease.save { [self] in
+                guard let ahead else { return read(at: page.next) }
+                ahead.take { $0.map(self.handle) ?? self.read(at: page.next) }
+            }
+        }
         let record: TriggerRecord = page.records[verdict.done]
         context.report(.deliveryFailed(first: record.position, reason: reason))
         // A skip waits too: the signal that stops the trigger may have reached the command first. Skips in a row wait

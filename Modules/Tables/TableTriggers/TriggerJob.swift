@@ -72,8 +72,9 @@ package final class TriggerJob {
     private func begin() {
         ask(context.streams.listStreams) { [self] streams in
             guard let latest = streams.max() else { return stop(with: .lacksStream) }
+            let find = context.settings.beginsAtEnd ? context.streams.findEnd : context.streams.findStart
             ask {
-                self.context.streams.findStart(of: latest, then: $0)
+                find(latest, $0)
             } then: {
                 self.acquire(TriggerCheckpoint(position: $0), replacing: nil)
             }

@@ -10,6 +10,8 @@ package struct TriggerSettings: Equatable, Sendable {
     /// The number of failures after which a record is skipped.
     package var attemptLimit: Int?
     package var lease: Duration = .seconds(15)
+    /// Whether a new name skips the records that the stream has already.
+    package var beginsAtEnd: Bool = false
 
     package init() {}
 

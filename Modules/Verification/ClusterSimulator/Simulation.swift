@@ -72,6 +72,7 @@ public final class Simulation {
         adjust(&load)
         let faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
         if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
+        cluster.firstEvictionFactor = 1 + Int(options.seed % 2)
         world = World(options: cluster, seed: generator.next())
         atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
         feeds = options.hasFeeds ? FeedClients(in: world, seed: options.seed) : nil

@@ -31,6 +31,12 @@ package final class IdealStreamPort: StreamPort {
         }
     }
 
+    package func findEnd(of stream: UInt64, then reply: @escaping StreamReply<TriggerPosition>) {
+        call(reply) { () throws(StreamFailure) in
+            TriggerPosition(stream: stream, record: try self.streams.seek(.latest, in: stream).position ?? 0)
+        }
+    }
+
     package func read(
         after start: TriggerPosition, iterator: String?, limit: Int, then reply: @escaping StreamReply<TriggerPage>
     ) {

@@ -1,5 +1,7 @@
 """Celery, with Redis as its broker and for its results."""
 
+import os
+
 from celery import Celery
 from jobs import DELAY, URL, PlannedFailure, names, perform
 
@@ -11,7 +13,18 @@ def job(name):
     return perform(name)
 
 
+@app.task(bind=True, acks_late=True)
+def prelude(self):
+    if not self.request.retries:
+        raise self.retry(countdown=1)
+
+
 def produce():
+    if "FULL_DISK" in os.environ:
+        # Each job runs only after the workers have sent a retry and a successor.
+        for name in names():
+            (prelude.si() | job.si(name)).delay()
+        return
     results = [job.apply_async([name], countdown=DELAY if name == "delayed" else None) for name in names()]
     for result in results:
         print(result.get())

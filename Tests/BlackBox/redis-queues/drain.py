@@ -71,7 +71,7 @@ def drain(filler, producer_log, worker_log):
     command = producer_command(HERE / PRODUCER_FILE)
     with running(command, PRODUCER_PORT, stdin=subprocess.PIPE, stdout=producer_log, stderr=producer_log) as producer:
         print(*NAMES, sep="\n", file=producer.stdin, flush=True)
-        # Celery keeps the delayed job in the same list.
+        # Celery has the delayed job in the same list.
         queued = len(NAMES) - (PRODUCER_FILE != "celery_jobs.py")
         wait_until("the jobs are queued", lambda: int(ask("EVAL", LONGEST_LIST, "0")) == queued, pause=0.5)
     wait_until("producers are refused", fill, pause=0)

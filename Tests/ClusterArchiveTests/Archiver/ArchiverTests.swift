@@ -314,4 +314,39 @@ import Testing
         cluster.run(6)
         try cluster.judge()
     }
+
+    @Test func `a stream is noted in the next point, and does not change the table's definition`() throws {
+        let cluster = try ArchivedCluster()
+        func newestPart() throws -> ArchivedPart? {
+            let archive = try cluster.open()
+            return try cluster.wait { archive.manifest(of: archive.index.points.last?.number ?? 0, then: $0) }.parts
+                .last
+        }
+        cluster.start()
+        let before = try #require(try newestPart())
+        let edit = TableRequest.edit("orders") { old in
+            var table =
+                old ?? Table(TableSchema(name: "", key: KeySchema(partition: KeyAttribute("p", .string)), indexes: []))
+            table.schema.stream = StreamSchema(.keysOnly)
+            return table
+        }
+        _ = try cluster.groups.tables.perform(edit).get()
+        cluster.run(5)
+        let after = try #require(try newestPart())
+        #expect(!before.hasStream && after.hasStream && before.definition == after.definition)
+    }
+
+    @Test func `the groups of an idle cluster are not read again`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.start()
+        cluster.run(5)
+        var kinds: Set<UInt8> = []
+        cluster.groups.intercept = { request, _ in
+            if SnapshotProgram.matches(request.program) { kinds.insert(Array(request.program.readableBytesView)[1]) }
+            return nil
+        }
+        cluster.run(5)
+        // Pins are checked, taken and released with the first three kinds of steps.
+        #expect(!kinds.isEmpty && kinds.isSubset(of: [0, 1, 2]))
+    }
 }

@@ -113,4 +113,12 @@ import Testing
         #expect(try site.promote(readsArchive: catchesUp, cipher: MarkingCipher()).setback == nil)
         try site.expect(point: catchesUp ? 2 : 1)
     }
+
+    @Test func `a promotion knows the tables that had streams, even without the archive`() throws {
+        site.primary.define(7, as: "events")
+        site.primary.streams = [.table(7)]
+        try site.primary.addPoint()
+        try site.followOnce()
+        #expect(try site.promote(readsArchive: false).record.streams == ["events"])
+    }
 }

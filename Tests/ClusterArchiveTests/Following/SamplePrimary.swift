@@ -14,6 +14,7 @@ final class SamplePrimary {
 
     let archive: SampleArchive
     var rows: [PartID: [String: String]] = [.tokens: [:], .keys: [:], .database(0): [:]]
+    var streams: Set<PartID> = []
     /// The contents at each point, by its number.
     private(set) var history: [Contents] = [[:]]
     private var tables: [PartID: Table] = [:]
@@ -51,7 +52,9 @@ final class SamplePrimary {
             if withBases { draft.beginRound() }
             for (id, new) in rows.sorted(by: { $0.key < $1.key }) {
                 let table = tables[id]
-                draft.define(id, name: table?.schema.name ?? "", definition: table?.packed ?? ByteBuffer())
+                draft.define(
+                    id, name: table?.schema.name ?? "", definition: table?.packed ?? ByteBuffer(),
+                    hasStream: streams.contains(id))
                 if broken.contains(id) {
                     draft.markBroken(id)
                 } else if let old = archived[id] {

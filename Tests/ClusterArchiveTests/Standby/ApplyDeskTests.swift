@@ -41,6 +41,7 @@ import Testing
 
     @Test func `a cluster becomes a standby, is promoted at a whole point, and never follows again`() throws {
         #expect(try IdealStandby(version: "0.3.0").failure(of: .becomeStandby) == .refused)
+        #expect(try IdealStandby(version: "0.3.0").failure(of: .findData) == .refused)
         #expect(try cluster.failure(of: .promote) == .refused)
         #expect(try cluster.failure(of: database(.begin, at: Self.first)) == .refused)
         try cluster.begin(1)
@@ -236,9 +237,10 @@ import Testing
         point.details = StandbyPoint.Details(rank: 3, checksum: 6, interval: 10)
         record.begin(point)
         record.trouble = "b"
+        record.streams = ["c"]
         let second: [[UInt8]] = [
             [2], word(7), [1, 97], [1, 2], word(3), [1, 1], word(5), word(3), word(4), [0, 0],
-            [19, 2], [2, 0, 0], [3, 1], word(6), [1, 10], [1, 1, 98],
+            [22, 2], [2, 0, 0], [3, 1], word(6), [1, 10], [1, 1, 98], [1, 1, 99],
         ]
         #expect(record.packed == ByteBuffer(bytes: second.joined()))
         #expect(try StandbyRecord(packed: record.packed) == record)

@@ -168,6 +168,7 @@ import Testing
         }
         client.expect("Scan", on: "copy", has: "'Count':3")
         #expect(drafts == 1)
+        #expect(try cluster.wait { RestoreJobs.read(from: cluster.logbook, then: $0) }.lease == nil)
         #expect(try client.jobs() == [])
     }
 

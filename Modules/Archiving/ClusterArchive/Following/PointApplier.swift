@@ -94,7 +94,11 @@ final class PointApplier {
             guard case .failure(let failure) = result else {
                 applied = copy.plan.target
                 lost = []
-                return link.update(record, then: next) { $0.finish() }
+                return link.update(record, then: next) { record in
+                    record.finish()
+                    let names = copy.plan.target.parts.filter(\.hasStream).map(\.name)
+                    record.streams = Array(names.sorted().prefix(StandbyRecord.streamLimit))
+                }
             }
             guard failure.clusterKind == .needsLoad || failure.clusterKind == .damaged,
                 let part = copy.remaining.first?.selection, part.changesAfter != nil, part.id > .keys

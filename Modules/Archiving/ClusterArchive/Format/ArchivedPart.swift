@@ -98,6 +98,8 @@ package struct ArchivedPart: ArchiveRecord {
     package internal(set) var name: String = ""
     /// A table's packed entry in the catalogue.
     package internal(set) var definition: ByteBuffer = ByteBuffer()
+    /// Whether the table has a stream, which a restore does not bring back. It is stored only if so.
+    package internal(set) var hasStream: Bool = false
     /// The point after which no change was missed.
     package internal(set) var unbrokenSince: Int
     package internal(set) var coverage: Coverage = .complete
@@ -125,11 +127,13 @@ package struct ArchivedPart: ArchiveRecord {
         nextBase = try fields.unpack()
         firstRestorablePoint = try fields.unpack()
         lastRestorablePoint = try fields.unpack()
+        if fields.readableBytes > 0 { hasStream = try fields.unpack() }
     }
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(id, name, definition, unbrokenSince, coverage, base, nextBase)
         fields.pack(firstRestorablePoint, lastRestorablePoint)
+        if hasStream { fields.pack(hasStream) }
     }
 
     package var isReadable: Bool { coverage != .unreadable }

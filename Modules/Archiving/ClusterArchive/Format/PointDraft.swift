@@ -25,10 +25,13 @@ package struct PointDraft: Sendable {
     package subscript(id: PartID) -> ArchivedPart? { parts[id] }
 
     /// Updates a part's definition, or adds the part and begins its first base.
-    package mutating func define(_ id: PartID, name: String = "", definition: ByteBuffer = ByteBuffer()) {
+    package mutating func define(
+        _ id: PartID, name: String = "", definition: ByteBuffer = ByteBuffer(), hasStream: Bool = false
+    ) {
         var part = parts[id] ?? ArchivedPart(id, at: number)
         part.name = name
         part.definition = definition
+        part.hasStream = hasStream
         parts[id] = part
     }
 

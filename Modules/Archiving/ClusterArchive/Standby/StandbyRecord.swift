@@ -11,22 +11,27 @@ package struct StandbyRecord: Equatable, Sendable {
     private struct Details: ArchiveRecord {
         let points: [Point.Details]
         let trouble: String?
+        let streams: [String]
 
         init(of record: StandbyRecord) {
             points = [record.reached, record.applying].compactMap { $0?.details }
             trouble = record.trouble
+            streams = record.streams
         }
 
         init(fields: inout ByteBuffer) throws(DecodingFailure) {
             points = try fields.unpack()
             trouble = try fields.unpack()
+            streams = try fields.unpack()
         }
 
-        func encode(fields: inout ByteBuffer) { fields.pack(points, trouble) }
+        func encode(fields: inout ByteBuffer) { fields.pack(points, trouble, streams) }
     }
 
     /// The most Unicode scalars of ``trouble``.
     static let troubleLimit: Int = 1000
+    /// The most names in ``streams``.
+    package static let streamLimit: Int = 20
     private static let placeByteLimit: Int = 4096
 
     /// The ID of the archive.
@@ -43,6 +48,8 @@ package struct StandbyRecord: Equatable, Sendable {
     package var heardAt: UInt64 = 0
     /// Why a follower's attempts keep failing.
     package var trouble: String?
+    /// The first tables of the last point that have a stream at the source.
+    package internal(set) var streams: [String] = []
     /// Whether the promotion is decided. The record never changes afterwards.
     package var isPromoted: Bool = false
     /// Whether the promotion may leave data that is not that of one point.
@@ -71,6 +78,7 @@ package struct StandbyRecord: Equatable, Sendable {
         plain.reached = reached.map { Point(number: $0.number, time: $0.time) }
         plain.applying = applying.map { Point(number: $0.number, time: $0.time) }
         plain.trouble = nil
+        plain.streams = []
         return plain
     }
 
@@ -141,7 +149,9 @@ extension StandbyRecord: Packable {
         if let first = details.points.first { reached?.details = first }
         if let last = details.points.last { applying?.details = last }
         trouble = details.trouble
-        guard Details(of: self) == details, self != inFirstFormat, trouble?.utf8.count ?? 0 <= 4 * Self.troubleLimit
+        streams = details.streams
+        guard Details(of: self) == details, self != inFirstFormat, streams.count <= Self.streamLimit,
+            trouble?.utf8.count ?? 0 <= 4 * Self.troubleLimit
         else { throw .invalid("details") }
     }
 

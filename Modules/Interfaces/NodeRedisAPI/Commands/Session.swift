@@ -29,6 +29,14 @@ struct Session {
             scriptTimeLimit: api.configuration.scriptTimeLimit)
     }
 
+    /// Returns whether the connection is closed in place of a reply.
+    func hangsUp(at arguments: [ByteBuffer]) -> Bool {
+        guard api.configuration.isSentinel, subscriber == nil, let watch = api.configuration.failover else {
+            return false
+        }
+        return SentinelCommands(at: api, watch: watch).hangsUp(at: arguments)
+    }
+
     /// Returns what has to be done for a command. The first argument is its name.
     mutating func interpret(_ arguments: [ByteBuffer]) -> Command {
         guard login.isRequired else { return command(of: arguments) }

@@ -195,6 +195,10 @@ final class RedisConnection: ChannelDuplexHandler {
             }
             (largeCommand, needsInput) = (.none, parser.byteCount == 0)
             burst += 1 + (byteCount - parser.byteCount) / 64
+            guard !session.hangsUp(at: arguments) else {
+                phase = .draining
+                return false
+            }
             let command = session.interpret(arguments)
             // EXEC takes over the commands of its transaction.
             let size = byteCount - parser.byteCount + max(queued - session.transaction.byteCount, 0)

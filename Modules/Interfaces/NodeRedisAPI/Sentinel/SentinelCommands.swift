@@ -25,6 +25,14 @@ struct SentinelCommands {
         choice = watch.choice
     }
 
+    /// Returns whether the connection is closed without a reply, because there is no master to name. Lettuce, Redisson,
+    /// node-redis and redis-rs ask the next Sentinel only then. What an operator needs to find the cause still works.
+    func hangsUp(at arguments: [ByteBuffer]) -> Bool {
+        guard choice.master == nil else { return false }
+        let words: [String] = arguments.prefix(2).map(\.keyword)
+        return !["auth", "info"].contains(words[0]) && words != ["sentinel", "ckquorum"]
+    }
+
     /// Returns the reply to a command; `nil` if all ports do the same.
     func reply(to arguments: [ByteBuffer], by login: RedisLogin) -> Reply? {
         let keyword = arguments[0].keyword
@@ -45,7 +53,6 @@ struct SentinelCommands {
         }
     }
 
-    /// `SENTINEL`. Clients ask the next Sentinel if the address is null, or the master is flagged as down.
     private func sentinel(_ arguments: [ByteBuffer]) throws(CommandError) -> Reply {
         let isKnown = arguments.last == ByteBuffer(string: name)
         switch (arguments[1].keyword, arguments.count) {
@@ -80,7 +87,7 @@ struct SentinelCommands {
         let id: String = choice.candidates.first { $0.value == choice.master }?.key.description ?? ""
         return Self.entry([
             "name": name, "ip": address.host, "port": "\(address.port)", "runid": id,
-            "flags": choice.master == nil ? "s_down,master" : "master", "role-reported": "master", "num-slaves": "0",
+            "flags": "master", "role-reported": "master", "num-slaves": "0",
             "num-other-sentinels": "\(otherSentinels.count)", "quorum": "1",
         ])
     }

@@ -125,6 +125,7 @@ public final class ControlPlane: StateMachine {
         case .reached(let node):
             liveness.reached(node, at: now, into: &effects)
         case .lost(let node):
+            eviction.limits[node] = nil
             liveness.lost(node, at: now, into: &effects)
         case .contacted(let node):
             effects.emit(.reconnect(node))
@@ -141,6 +142,7 @@ public final class ControlPlane: StateMachine {
             sync.exchangeRequested(exchange, by: caller, at: now, into: &effects)
         case .exchangeAnswered(let exchange, let node):
             if sync.exchangeAnswered(exchange, by: node, at: now, into: &effects), let record = cluster.ownRecord {
+                eviction.limits[node] = exchange.evictionSeconds.map(Int64.init) ?? .max
                 departure.heard(exchange.membership, from: node, about: record)
             }
         case .exchangeFailed(let node):

@@ -1,4 +1,5 @@
 import Gossip
+import PlantedBugs
 import Ring
 import StateMachines
 
@@ -8,6 +9,9 @@ import StateMachines
 final class Eviction {
     private let cluster: ClusterState
     var watch: EvictionWatch
+    /// The `--evict-after` of other members in seconds, or the largest number for never. A restart can change it, so
+    /// it lasts only as long as the connection. Never iterated.
+    var limits: [NodeID: Int64] = [:]
     /// Why the overdue members are not removed, if there are any.
     private(set) var obstacle: EvictionObstacle?
 
@@ -24,8 +28,12 @@ final class Eviction {
             \.id)
         // The gossip protocol knows whether other members can still reach it.
         let absent = unreachable.filter { [.unreachable, .left, nil].contains(cluster.gossip.status(of: $0)) }
-        let overdue = watch.check(absent: absent, in: view, at: now)
+        var overdue = watch.check(absent: absent, in: view, at: now)
         guard !cluster.startup.awaitsPeers, cluster.durable.isOnDisk else { return }
+        if !overdue.isEmpty, !PlantedBug.shortestEvictionCounts.isPlanted {
+            guard let longest = longestLimit(at: now, into: &effects) else { return }
+            overdue.removeAll { watch.seconds(ofAbsenceOf: $0) < longest }
+        }
 
         let reported = obstacle.take()
         guard !overdue.isEmpty else { return }
@@ -41,6 +49,17 @@ final class Eviction {
             cluster.durable.apply(plan)
             cluster.durable.write(into: &effects)
         }
+    }
+
+    /// Returns the longest limit of the members that can be reached, because a removal is final. If one is not known,
+    /// it asks, and returns `nil`.
+    private func longestLimit(at now: Instant, into effects: inout Effects<ControlEffect>) -> Int64? {
+        let view = cluster.view
+        let others = view.ring.members.filter { $0.effectiveState != .waiting }.map(\.id)
+            .filter { $0 != view.own && view.isReachable($0) }
+        let unknown = others.filter { limits[$0] == nil }
+        for member in unknown { cluster.exchange(with: member, at: now, into: &effects) }
+        return unknown.isEmpty ? others.compactMap { limits[$0] }.max() ?? 0 : nil
     }
 
     private func reason(againstRemoving members: [NodeID]) -> EvictionObstacle.Reason? {

@@ -46,8 +46,10 @@ struct EvictionWatch {
         for member in absent {
             absences[member] = before[member, default: 0] + 1
         }
-        return absent.filter { Self.interval * (absences[$0, default: 0] - 1) >= limit }
+        return absent.filter { .seconds(seconds(ofAbsenceOf: $0)) >= limit }
     }
+
+    func seconds(ofAbsenceOf member: NodeID) -> Int64 { absences[member, default: 0] - 1 }
 
     /// Members that wait for an operator do not count, because anybody can start them.
     private static func reachesMajority(_ view: ClusterView) -> Bool {

@@ -90,6 +90,7 @@ struct MembershipSync {
             membership: cluster.membership)
         answer.isCatchingUp = cluster.view.hasAtomicOperations && !background.machines.catchUp.doubted.isEmpty
         answer.vitals = sickness.vitals
+        answer.evictionSeconds = cluster.configuration.evictAfter.map { UInt32(clamping: $0.components.seconds) }
         effects.emit(.answerExchange(answer, caller))
     }
 

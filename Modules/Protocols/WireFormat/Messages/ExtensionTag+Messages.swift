@@ -73,4 +73,6 @@ extension ExtensionTag {
     static let freeBytes: ExtensionTag = ExtensionTag(rawValue: 35)
     /// In ``NodeStatistics``: the settings that all members should share.
     static let sharedSettings: ExtensionTag = ExtensionTag(rawValue: 36)
+    /// In the reply to a ``MembershipExchange``: the sender's `--evict-after`.
+    static let evictAfter: ExtensionTag = ExtensionTag(rawValue: 37)
 }

@@ -23,6 +23,8 @@ public struct MembershipExchange: Hashable, Sendable {
     package var isCatchingUp: Bool = false
     /// How the node that replies fares.
     package var vitals: Vitals?
+    /// The `--evict-after` of the node that replies, in whole seconds; `nil` for never, and before release 0.7.
+    package var evictionSeconds: UInt32?
     /// In a request, which has one only if all members read extension fields.
     package var sickNote: SickNote?
     /// All member records that the sender knows.
@@ -50,6 +52,7 @@ public struct MembershipExchange: Hashable, Sendable {
         if isExtended { generation.encodeField(into: &buffer) }
         if isExtended, isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
         if isExtended, let vitals { buffer.writeExtension(.vitals) { vitals.encode(into: &$0) } }
+        if isExtended, let evictionSeconds { buffer.writeExtension(.evictAfter) { $0.writeInteger(evictionSeconds) } }
         if let sickNote { buffer.writeExtension(.sickNote) { sickNote.encode(into: &$0) } }
     }
 
@@ -68,6 +71,7 @@ public struct MembershipExchange: Hashable, Sendable {
             if tag == .generation { generation = try ReapGeneration(decoding: &field) }
             if tag == .catchingUp { isCatchingUp = true }
             if tag == .vitals { vitals = try Vitals(decoding: &field) }
+            if tag == .evictAfter { evictionSeconds = try field.decodeInteger("time until an eviction") as UInt32 }
             if tag == .sickNote { sickNote = try SickNote(decoding: &field) }
             guard tag == .clocks else { return }
             clock = try field.decodeInteger("clock")

@@ -70,7 +70,7 @@ package final class RowDatabase {
             return .error("NOPERM the token may not write this database")
         }
         (isInScript, isReading) = (isOfScript, !command.isWrite)
-        if access.rows.isStoreFull { access.conduct.note(command: command.name, argumentCount: arguments.count) }
+        if access.rows.isStoreFull { access.conduct.note(command: command.name, arguments: arguments) }
         return try attempt {
             if command.isWrite, !isReplaying, !takesWrites { takesWrites = try Following.admit(command, to: self) }
             if isOfScript, step.options.contains(.monitored), tracedBytes < Self.traceByteLimit {

@@ -22,13 +22,22 @@ struct StepConduct {
     private var change: Change?
     private var hasExpiringKey: Bool = false
     private var hasWrittenBack: Bool = false
+    private var passesJobOn: Bool = false
     /// The name of a lasting queue that has become longer.
     private var queue: ByteBuffer?
     /// They are noted only while the store is full.
     private var commands: Set<String> = []
 
-    mutating func note(command name: String, argumentCount: Int) {
-        commands.insert("\(name)/\(min(argumentCount, Self.argumentLimit))")
+    mutating func note(command name: String, arguments: [ByteBuffer]) {
+        commands.insert("\(name)/\(min(arguments.count, Self.argumentLimit))")
+        if name == "lpush", arguments.count == 3, Self.isSentByCeleryJob(arguments[2]) { passesJobOn = true }
+    }
+
+    /// Celery sends a retry, or the next job of a chain, over another connection than the pop, and drops the job if
+    /// that fails. Only the header `parent_id` tells it from a producer's message, in which that is null.
+    private static func isSentByCeleryJob(_ message: ByteBuffer) -> Bool {
+        message.readableBytesView.starts(with: #"{"body": ""#.utf8)
+            && message.readableBytesView.firstRange(of: #"", "parent_id": ""#.utf8) != nil
     }
 
     mutating func noteChange(by event: String) {
@@ -62,6 +71,7 @@ struct StepConduct {
         if change == .pop, jobs == 1 { return .pop }
         if change == .removalOfMembers { return .release(members: jobs) }
         if jobs > 0 || change == nil { return .work(jobs: jobs) }
+        if passesJobOn, commands.count == 1 { return .writeBack }
         if queue != nil, !holdingJob { return .enqueue }
         if hasWrittenBack { return .writeBack }
         if commands.isEmpty { return .data }

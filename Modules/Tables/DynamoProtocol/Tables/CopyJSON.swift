@@ -8,8 +8,7 @@ package enum CopyJSON {
     /// Returns the members of the replies to `DescribeTable`, `DescribeTimeToLive` and `ListTagsOfResource` in one
     /// object. It has no sizes, so it changes only with the definition.
     package static func definition(packed: ByteBuffer) throws -> [UInt8] {
-        var table = try Table(packed: packed).with(origin: nil)
-        table.schema.stream = nil
+        let table = try Table(packed: packed).with(origin: nil)
         var json = JSONWriter(escaping: .letters)
         try json.object { json in
             try TableDescription(table, sizes: nil, region: "us-east-1").write(as: "Table", to: &json)

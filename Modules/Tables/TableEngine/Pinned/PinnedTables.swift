@@ -14,13 +14,13 @@ package enum PinnedTables {
         KeyRange(start: LookUp.key(of: name), end: LookUp.key(of: name + "\0"))
     }
 
-    /// Returns the table in such a row without its stream and its work in progress, which a restore does not inherit;
-    /// `nil` if it is being deleted, or is a placeholder. An arriving table has all of its items.
+    /// Returns the table in such a row without its work in progress, which a restore does not inherit; `nil` if it is
+    /// being deleted, or is a placeholder. An arriving table has all of its items.
     package static func definition(in row: ByteBuffer) throws(GroupFailure) -> Table? {
         let stored = try Table(stored: row)
         guard stored.hasItems else { return nil }
         var table = Table(stored.schema, settings: stored.settings.detached)
-        table.schema.stream = nil
+        table.schema.stream = stored.openStream
         table.creationTime = stored.creationTime
         return table
     }

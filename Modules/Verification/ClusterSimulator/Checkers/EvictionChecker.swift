@@ -25,6 +25,13 @@ struct EvictionChecker {
         }
     }
 
+    /// Returns the largest ``SimulatedHost/evictionFactor`` of a host, and of the members that it reaches.
+    static func longestFactor(seenBy host: SimulatedHost, among hosts: [SimulatedHost]) -> Int {
+        guard let view = host.node?.view else { return 1 }
+        let reached = view.ring.members.filter { $0.effectiveState != .waiting && view.isReachable($0.id) }.map(\.id)
+        return hosts.filter { $0.id == host.id || reached.contains($0.id) }.map(\.evictionFactor).max() ?? 1
+    }
+
     /// Checks that a host may evict a member.
     func check(evictionOf member: Member, by host: SimulatedHost, after limit: Duration, at now: Int64) -> Violation? {
         guard let view = host.node?.view else { return nil }

@@ -78,7 +78,7 @@ enum PlantedBugList {
         (Circumstances(faults: [.twoRemovals]), [.concurrentRemovalsLoseLastCopy]),
         (
             Circumstances(faults: [.evict, .partition, .kill], seconds: 120),
-            [.minorityEvicts, .absencesAddUp, .evictionLeavesOneCopy]
+            [.minorityEvicts, .absencesAddUp, .evictionLeavesOneCopy, .shortestEvictionCounts]
         ),
         (Circumstances(faults: [.turnover, .replace, .leave]), [.forgottenMemberReturns, .forgettingVacatesSeats]),
         (Circumstances(faults: [.partition, .disconnection, .clogging, .overload]), [.absentMemberIsNotPolled]),

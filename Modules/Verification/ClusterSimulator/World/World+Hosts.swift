@@ -32,6 +32,7 @@ extension World {
         let host = SimulatedHost(
             index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
         host.weight = weight
+        if index == 0 { host.evictionFactor = options.firstEvictionFactor }
         hosts.append(host)
         directory.hostOfPort[address.port] = index
         // A node refuses to wait if a member could not read its record.
@@ -54,6 +55,7 @@ extension World {
         let clone = SimulatedHost(index: index, id: host.id, address: address, seed: seed)
         clone.replaceDisk(with: host.fileSystem.image())
         clone.isClone = true
+        clone.evictionFactor = host.evictionFactor
         directory.hasClones = true
         clone.isDamaged = host.isDamaged
         hosts.append(clone)
@@ -117,7 +119,8 @@ extension World {
         let engine = try LogEngine(
             host.fileSystem, directory: SimulatedHost.directory + "/store", configuration: log)
         var configuration = NodeConfiguration(control: ControlConfiguration(cluster: Self.cluster, ring: ring))
-        configuration.control.evictAfter = options.evictAfter
+        configuration.control.evictAfter =
+            host.evictionFactor > 0 ? options.evictAfter.map { $0 * host.evictionFactor } : nil
         configuration.control.repair = options.repair
         configuration.control.reaping = options.reaping
         if let time = host.generationTime { configuration.control.reaping.generationTime = time }

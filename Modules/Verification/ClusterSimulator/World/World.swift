@@ -284,8 +284,12 @@ final class World {
             begin(task, at: host)
         case .observe(let observation):
             marks.count(observation)
-            if case .control(.evicted(let member)) = observation { report("host \(host.index) evicts \(member.name)") }
-            evidence.record(observation, of: host, evictingAfter: options.evictAfter, at: now)
+            var evictAfter = options.evictAfter
+            if case .control(.evicted(let member)) = observation {
+                report("host \(host.index) evicts \(member.name)")
+                evictAfter = evictAfter.map { $0 * EvictionChecker.longestFactor(seenBy: host, among: hosts) }
+            }
+            evidence.record(observation, of: host, evictingAfter: evictAfter, at: now)
             trace.printer?("\(instant) host \(host.index): \(observation)")
         }
     }

@@ -49,6 +49,8 @@ public struct WorldOptions: Sendable {
     public var earlierReleases = 0
     /// How long a member may be absent before the nodes remove it; `nil` if they never do.
     public var evictAfter: Duration?
+    /// The first host's time until an eviction, as a multiple of the others'.
+    var firstEvictionFactor: Int = 1
     /// The pace of anti-entropy and of the scrub.
     public var repair = RepairConfiguration()
     /// The pace at which tombstones are reaped.

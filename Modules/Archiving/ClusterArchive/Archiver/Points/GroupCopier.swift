@@ -95,7 +95,9 @@ final class GroupCopier {
     private func define(_ tables: [Table]) {
         for table in tables {
             let id = PartID.table(table.schema.id)
-            point.draft.define(id, name: table.schema.name, definition: table.packed)
+            var bare = table
+            bare.schema.stream = nil
+            point.draft.define(id, name: table.schema.name, definition: bare.packed, hasStream: bare != table)
             sliceSources[id] = Self.slices { [reader] in reader.slice(of: table, from: $0, then: $1) }
         }
         for id in tableIDs where sliceSources[.table(id)] == nil { point.draft.remove(.table(id)) }

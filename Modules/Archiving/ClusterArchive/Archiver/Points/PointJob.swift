@@ -151,7 +151,9 @@ extension PointManifest {
 extension ArchivedPart {
     fileprivate func repeats(_ old: ArchivedPart) -> Bool {
         guard id == old.id, definition == old.definition, coverage == old.coverage else { return false }
-        guard base == old.base, nextBase?.cursor == old.nextBase?.cursor else { return false }
+        guard hasStream == old.hasStream, base == old.base, nextBase?.cursor == old.nextBase?.cursor else {
+            return false
+        }
         return isBlank || unbrokenSince == old.unbrokenSince
     }
 }
