@@ -1,5 +1,6 @@
 import KeyQueries
 import NIOCore
+import NIOEmbedded
 import NodeGate
 import StateMachines
 import Testing

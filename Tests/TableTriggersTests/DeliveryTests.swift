@@ -1,4 +1,5 @@
 import IdealComponents
+import TableEngine
 import TableTriggers
 import Testing
 
