@@ -57,6 +57,8 @@ struct S3Tests {
             server.script(Array(repeating: .error(503, "SlowDown"), count: 3))
             await expectFailure(.unavailable, "503 SlowDown") { try await files.get("data/a") }
             #expect(try await files.get("data/a") == "rows")
+            server.script([.error(409, "ObjectLockedByBucketPolicy")])
+            await expectFailure(.inaccessible, "A lock on the bucket") { try await files.put("new", as: "data/a") }
         }
     }
 

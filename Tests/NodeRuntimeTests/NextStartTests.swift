@@ -6,7 +6,7 @@ import Testing
 @testable import NodeRuntime
 
 @Suite(.timeLimit(.minutes(1))) struct NextStartTests {
-    @Test(arguments: ["deleted", "moved", "replaced", "emptied"])
+    @Test(arguments: ["deleted", "moved", "replaced", "emptied", "cleaned"])
     func `a node whose directory has gone refuses writes, says why, and still reads`(fate: String) async throws {
         let cluster = try await LocalCluster(1)
         let (node, path, files) = (cluster.nodes[0], cluster.folder + "/0", FileManager.default)
@@ -15,6 +15,10 @@ import Testing
             switch fate {
             case "deleted": try files.removeItem(atPath: path)
             case "emptied": try files.removeItem(atPath: path + "/store/MANIFEST")
+            case "cleaned":
+                for name in try files.contentsOfDirectory(atPath: path + "/store") where name.hasSuffix(".log") {
+                    try files.removeItem(atPath: "\(path)/store/\(name)")
+                }
             default: try files.moveItem(atPath: path, toPath: path + ".old")
             }
             if fate == "replaced" { try files.copyItem(atPath: path + ".old", toPath: path) }

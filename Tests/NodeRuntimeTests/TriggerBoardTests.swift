@@ -12,11 +12,14 @@ import Testing
         return board.problems(at: Instant.zero.advanced(by: .seconds(seconds))).map(\.message)
     }
 
-    private func trigger(lag: Int = 0, isRunning: Bool = true, hasStream: Bool = true, hasMissed: Bool = false)
+    private func trigger(
+        lag: Int = 0, isRunning: Bool = true, hasStream: Bool = true, hasMissed: Bool = false, gaps: UInt64 = 0
+    )
         -> TriggerStanding
     {
         TriggerStanding(
-            table: "orders", name: "mail\ner", isRunning: isRunning, hasStream: hasStream, lag: .seconds(lag), gaps: 0,
+            table: "orders", name: "mail\ner", isRunning: isRunning, hasStream: hasStream, lag: .seconds(lag),
+            gaps: gaps,
             hasMissedRecords: hasMissed)
     }
 
@@ -47,5 +50,15 @@ import Testing
         status.problems = [HealthProblem(ofTrigger: "mailer", of: "orders", "is behind")]
         status.keepTables { $0 == visible }
         #expect(status.problems?.map { $0.message.contains("orders") } == [visible == "orders"])
+    }
+
+    @Test func `a gap that a running trigger has passed is a problem for ten minutes`() {
+        var board = TriggerBoard()
+        let counts = stride(from: 0, through: 630, by: 30).map { seconds in
+            let now = Instant.zero.advanced(by: .seconds(seconds))
+            board.note([trigger(gaps: seconds == 0 ? 3 : 4)], in: TableGroup.logs[0], at: now)
+            return board.problems(at: now).count
+        }
+        #expect(counts == [0] + Array(repeating: 1, count: 20) + [0])
     }
 }

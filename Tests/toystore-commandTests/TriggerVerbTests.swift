@@ -96,6 +96,14 @@ private struct RefusingEndpoint: StreamEndpoint {
         #expect(LambdaFormat.outcome(of: Array(item.utf8)) == Self.success)
     }
 
+    @Test(arguments: [
+        #"{"level":"warn","errorType":"E","errorMessage":"handled"}"#, "item:\nTask timed out after lunch",
+        "{\"errorType\":\"E\",\"errorMessage\":\"handled\"}\ndone",
+    ])
+    func `an error that a command has only logged is not its own`(_ output: String) {
+        #expect(LambdaFormat.outcome(of: Array(output.utf8)) == Self.success)
+    }
+
     @Test(arguments: [308, 401, 404, 502, 504] as [UInt])
     func `a gateway's own answer is neither a success nor an attempt`(status: UInt) {
         let outcome = LambdaFormat.outcome(ofStatus: status, hasFunctionError: false, body: Array("<html>".utf8))

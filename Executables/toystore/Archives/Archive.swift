@@ -44,6 +44,8 @@ struct Archive: Verb {
                 do {
                     let manifest: PointManifest = try await archive.run { $0.manifest(of: newest.number, then: $1) }
                     if !verifies {
+                        let count: Int = newest.number - manifest.firstNeededPoint + 1
+                        if count > 1000 { console.remark("checking the files of \(count) points\n") }
                         let listed: ArchiveVerdict = try await archive.run {
                             ArchiveVerification.checkFiles(of: manifest, in: $0, then: $1)
                         }

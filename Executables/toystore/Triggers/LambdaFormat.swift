@@ -5,6 +5,10 @@ import TableTriggers
 enum LambdaFormat {
     static let responseByteLimit: Int = 6 << 20
     private static let failuresName: String = "batchItemFailures"
+    /// What the runtimes of Lambda put into an error.
+    private static let errorMembers: Set<String> = [
+        "errorType", "errorMessage", "stackTrace", "trace", "requestId", "cause", "causes",
+    ]
     private static let punctuation: Set<UInt8> = Set("\0 \t\r\n\"'\\:=>_".utf8)
     private static let capitals: ClosedRange<UInt8> = UInt8(ascii: "A")...UInt8(ascii: "Z")
 
@@ -65,17 +69,20 @@ enum LambdaFormat {
         output.isEmpty ? "" : ": " + String(decoding: output.prefix(200), as: UTF8.self)
     }
 
-    /// Returns whether an output is Lambda's error, or has that as a line. `aws lambda invoke` adds a `FunctionError`.
+    /// Returns whether an output ends with Lambda's error, or with the `FunctionError` that `aws lambda invoke` adds.
+    /// Earlier lines are the function's log, and so is an object with other members.
     private static func reportsError(_ output: [UInt8]) -> Bool {
         guard ["errorType", "FunctionError", "Task timed"].contains(where: { output.firstRange(of: $0.utf8) != nil })
         else { return false }
-        let lines: [ArraySlice<UInt8>] = output.split(separator: UInt8(ascii: "\n"))
-        return ([output[...]] + lines).contains { text in
-            let object: JSONSlice = JSONSlice(bytes: text)
-            return text.starts(with: "Task timed out after ".utf8) || object["FunctionError"]?.string != nil
-                || ["errorType", "errorMessage"].allSatisfy { object[$0]?.string != nil }
-                || text.drop { $0 == UInt8(ascii: " ") }.starts(with: #""FunctionError": "Unhandled""#.utf8)
-        }
+        let lastLine: ArraySlice<UInt8> = output.split(separator: UInt8(ascii: "\n")).last ?? []
+        let trailer: ArraySlice<UInt8> = output[(output.lastIndex(of: UInt8(ascii: "{")) ?? 0)...]
+        let invocation: JSONSlice = JSONSlice(bytes: trailer)
+        if invocation["StatusCode"] != nil, invocation["FunctionError"]?.string != nil { return true }
+        return output.starts(with: "Task timed out after ".utf8)
+            || [output[...], lastLine].contains { text in
+                let names: Set<String> = Set(JSONSlice(bytes: text).members?.map(\.0) ?? [])
+                return names.isSuperset(of: ["errorType", "errorMessage"]) && names.isSubset(of: errorMembers)
+            }
     }
 
     /// Removes what differs between languages and encodings, so that no spelling of a failure passes for a success.

@@ -246,4 +246,10 @@ private final class Electorate {
         let old = health.judge(as: .standby, with: [], at: 70_000)
         #expect(old.standby?.followerHeard == false && old.standstill?.kind == "standby")
     }
+
+    @Test func `a standby that has never read its record fails after a minute`() {
+        var health = ArchiveHealth(place: nil)
+        let counts = [1000, 61_000, 61_001].map { health.judge(as: .standby, with: [], at: $0).problems.count }
+        #expect(counts == [0, 0, 1])
+    }
 }

@@ -150,4 +150,12 @@ import Testing
         #expect(try cluster.open().index.note?.deletedTables.map(\.name) == ["orders"])
         #expect(try cluster.open().index.note?.deletedTables.first?.time == last?.time)
     }
+
+    @Test func `a lost label is reported by the next audit`() throws {
+        cluster.settings.limits.surveyInterval = .seconds(3600)
+        cluster.start()
+        cluster.run(10)
+        for name in cluster.names(in: ArchiveNames.labels) { cluster.files[name] = nil }
+        #expect(try watch(for: 8).contains { $0.contains(ArchiveNames.labels) })
+    }
 }

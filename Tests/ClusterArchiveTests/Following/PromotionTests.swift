@@ -121,4 +121,25 @@ import Testing
         try site.followOnce()
         #expect(try site.promote(readsArchive: false).record.streams == ["events"])
     }
+
+    @Test func `a later point that was seen is not given up because its files are slow to come`() throws {
+        try fallBehind()
+        site.primary.archive.bucket.fate = { call in
+            "\(call)".contains(ArchiveNames.data + "/")
+                ? .fails(after: .zero, effectAfter: nil) : .succeeds(after: .zero)
+        }
+        #expect(throws: FollowFailure.self) { try site.promote() }
+        #expect(site.cluster.ring.role == .standby)
+    }
+
+    @Test func `a command of release 0.6 reads and swaps a record of the second format`() throws {
+        try site.followOnce()
+        let old = try #require(try site.cluster.ask(.readEarlierRecord).asRecord.get())
+        #expect(try old == old.inFirstFormat && old != site.record())
+        var new = old
+        new.isPromoted = true
+        #expect(try site.cluster.ask(.swapRecord(old: new, new: new)) == .record(old))
+        #expect(try site.cluster.ask(.swapRecord(old: old, new: new)) == .record(new))
+        #expect(try site.record() == new)
+    }
 }

@@ -106,4 +106,26 @@ import Testing
         #expect(shop.write([delete("k0")]) == "written")
         #expect(try shop.read(iterator).records.count == 1)
     }
+
+    @Test func `a small log that cannot shrink does not protect a large one`() throws {
+        #expect(shop.write([ItemChange(.put, largeItem("p=a", bytes: 100))]) == "written")
+        shop.disable()
+        shop.settle()
+        shop.enable()
+        shop.insert(0..<40)
+        try save(at: 0)
+        measure(.exhausted, for: 20)
+        #expect(try shop.extent().recordCount < 40)
+        #expect(try shop.extent(of: shop.streams()[0]).recordCount == 1)
+    }
+
+    @Test func `a stopped trigger stays a problem after its stream is forgotten`() throws {
+        shop.insert(0..<3)
+        try save(at: 0)
+        shop.disable()
+        shop.settle()
+        shop.tables.epoch += 3 * 86_400_000
+        shop.settle()
+        #expect(try shop.streams().isEmpty && standing().hasMissedRecords)
+    }
 }

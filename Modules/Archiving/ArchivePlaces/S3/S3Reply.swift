@@ -16,7 +16,9 @@ struct S3Reply: Sendable {
     var isTransient: Bool {
         switch status {
         case 400: ["RequestTimeout", "BadDigest", "IncompleteBody"].contains(code ?? "")
-        case 408, 409, 429, 500, 502...: true
+        // That is how R2 refuses to change a locked object.
+        case 409: code != "ObjectLockedByBucketPolicy"
+        case 408, 429, 500, 502...: true
         default: false
         }
     }
@@ -47,7 +49,7 @@ struct S3Reply: Sendable {
         case (_, "InvalidObjectState"): "Bring the archive's files back from cold storage"
         case (_, "SecondLevelDomainForbidden"), (_, "PathStyleDomainForbidden"):
             "The service needs the bucket in the host: set AWS_S3_ADDRESSING_STYLE=virtual"
-        case (401, _), (403, _):
+        case (401, _), (403, _), (409, _):
             "The keys need s3:ListBucket and s3:GetObject, and those of a node also s3:PutObject and s3:DeleteObject. "
                 + "A lock on the bucket has to be shorter than --archive-keep"
         default: "Check AWS_REGION, and that the server offers the API of S3"

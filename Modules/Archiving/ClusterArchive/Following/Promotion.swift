@@ -104,6 +104,8 @@ package final class Promotion {
         // An outage of the standby itself is not a reason to lose anything.
         let isOutage = setback?.clusterKind == .unavailable
         guard !acceptsLoss || isOutage else { return nil }
+        // Then the archive was there a moment ago. If it is gone, the next attempt finds that.
+        let hasSeenLaterPoint = goal != .max && goal > record.reached?.time ?? 0
         let reason: String
         if let incompleteness = record.incompleteness {
             let cause = setback.map { ", and the rest cannot be applied: \($0)" } ?? ""
@@ -112,7 +114,7 @@ package final class Promotion {
                 cluster became a standby by mistake, \(isOutage ? "--no-archive with " : "")--accept-loss promotes it \
                 with incomplete data
                 """
-        } else if let setback, source?.isRequired == true || !setback.isOutageOfArchive {
+        } else if let setback, source?.isRequired == true || !setback.isOutageOfArchive || hasSeenLaterPoint {
             reason = """
                 the archive's latest point cannot be applied: \(setback). With --no-archive, the standby is promoted \
                 with the state of \(Timestamp(milliseconds: record.holdsUntil).rfc3339)

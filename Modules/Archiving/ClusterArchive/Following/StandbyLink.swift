@@ -48,7 +48,10 @@ package struct StandbyLink {
     }
 
     func readRecord(then next: @escaping FollowCompletion<StandbyRecord?>) {
-        ask(.readRecord, for: \.asRecord, then: next)
+        let fail: FollowCompletion<Void> = { next($0.map { nil }) }
+        findOutdatedMembers(else: fail) {
+            ask($0 == nil ? .readRecord : .readEarlierRecord, for: \.asRecord, then: next)
+        }
     }
 
     /// Stores the first record, unless there is one.

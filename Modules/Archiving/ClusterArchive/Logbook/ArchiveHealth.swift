@@ -49,6 +49,12 @@ package struct ArchiveHealth: Sendable {
             if case .record(let record)? = lastAnswer {
                 verdict.standby = StandbyHealth.summary(of: record, at: time)
                 verdict.standstill = standby.problem(of: record, at: time).map { HealthProblem(.standby, $0) }
+            } else {
+                overdueAt = earlier ?? time + StandbyHealth.patience
+                if time > overdueAt ?? time {
+                    verdict.standstill = HealthProblem(
+                        .standby, "the standby cannot read its record, which a promotion needs")
+                }
             }
             return verdict
         }
@@ -58,7 +64,8 @@ package struct ArchiveHealth: Sendable {
         let lacksWholePoints = report?.status?.lacksWholePoints(at: time) == true
         overdueAt = deadline
         verdict.archive = summary(of: report?.status, at: time)
-        verdict.archive?.overdue = time > deadline || lacksWholePoints && report?.status?.whole != nil
+        let isFirstCopy = report?.status?.whole == nil && report?.status?.lostTime ?? 0 == 0
+        verdict.archive?.overdue = time > deadline || lacksWholePoints && !isFirstCopy
         verdict.failure = report?.problem.map { HealthProblem(.archive, $0) }
         verdict.disagreement = report.flatMap { Self.disagreement(of: $0.candidates(among: members), among: members) }
         if let refusal = Capabilities.snapshots.refusal(by: members) {

@@ -6,6 +6,10 @@ package typealias ApplyResult<Value> = Result<Value, ApplyFailure>
 
 /// An answer as the result that its request expects.
 extension ApplyAnswer {
+    var inFirstFormat: ApplyAnswer {
+        if case .record(let record?) = self { .record(record.inFirstFormat ?? record) } else { self }
+    }
+
     var asDone: ApplyResult<Void> { self == .done ? .success(()) : unexpected() }
 
     var asRole: ApplyResult<ClusterRole> { if case .role(let role) = self { .success(role) } else { unexpected() } }

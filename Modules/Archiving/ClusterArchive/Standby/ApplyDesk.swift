@@ -38,12 +38,13 @@ package struct ApplyDesk {
         case (.findData, _): DataSearch(port: port, completion: next).run()
         case (.becomeStandby, .promoted): next(.failed(.promoted))
         case (.becomeStandby, _): advance(to: .standby, then: next)
+        case (.readEarlierRecord, _): serve(.readRecord) { next($0.inFirstFormat) }
         case (.readRecord, .ordinary): next(.record(nil))
         case (_, .ordinary): next(.failed(.notStandby))
         case (.readRecord, _): perform(.standby(.readRecord), then: next)
         case (.swapRecord(let old, let new), _):
             if let objection = new.objection(toReplacing: old) { return next(.refusal(objection)) }
-            perform(.standby(.swapRecord(old: old?.packed, new: new.packed)), then: next)
+            swap(old, for: new, then: next)
         case (.follow(.mergeKeys(let merge), let pass), _):
             follow(.mergeKeys(merge), at: pass, then: port.pendingMerges.add(at: pass, until: next))
         case (.follow(let work, let pass), _): follow(work, at: pass, then: next)
@@ -56,6 +57,17 @@ package struct ApplyDesk {
         port.perform(.standby(.claim(archive: archive, wanted?.packed))) { outcome in
             guard case .success(.standby(.record(let bytes))) = outcome else { return next(Self.answer(for: outcome)) }
             do { next(.claim(try bytes.map { try RestoreClaim(packed: $0) })) } catch { next(.failed(.malformed)) }
+        }
+    }
+
+    /// A command that sends only format 1 may be of release 0.6. It has not seen the details of the stored record.
+    private func swap(_ old: StandbyRecord?, for new: StandbyRecord, then next: @escaping Completion) {
+        perform(.standby(.swapRecord(old: old?.packed, new: new.packed))) { answer in
+            guard old == old?.inFirstFormat, new == new.inFirstFormat else { return next(answer) }
+            guard case .record(let stored?) = answer, let old, stored != old, stored.inFirstFormat == old else {
+                return next(answer.inFirstFormat)
+            }
+            perform(.standby(.swapRecord(old: stored.packed, new: new.packed))) { next($0.inFirstFormat) }
         }
     }
 

@@ -11,7 +11,7 @@ extension ApplyRequest: Packable {
         case 0: self = try .draft(buffer.unpack())
         case 1: self = .readRole
         case 2: self = .becomeStandby
-        case 3: self = .readRecord
+        case 3: self = .readEarlierRecord
         case 4: self = try .swapRecord(old: StandbyRecord?(decoding: &buffer), new: buffer.unpack())
         case 5:
             let pass: Int = try buffer.unpack()
@@ -21,6 +21,7 @@ extension ApplyRequest: Packable {
         case 8: self = try .claim(archive: buffer.unpack(), RestoreClaim?(decoding: &buffer))
         case 9: self = try .logbook(buffer.unpack())
         case 10: self = .readValueLimit
+        case 11: self = .readRecord
         default: throw .invalid("request")
         }
     }
@@ -30,7 +31,7 @@ extension ApplyRequest: Packable {
         case .draft(let draft): buffer.pack(0, draft)
         case .readRole: buffer.pack(1)
         case .becomeStandby: buffer.pack(2)
-        case .readRecord: buffer.pack(3)
+        case .readEarlierRecord: buffer.pack(3)
         case .swapRecord(let old, let new): buffer.pack(4, old, new)
         case .follow(let work, let pass): buffer.pack(5, pass, work)
         case .promote: buffer.pack(6)
@@ -38,6 +39,7 @@ extension ApplyRequest: Packable {
         case .claim(let archive, let claim): buffer.pack(8, archive, claim)
         case .logbook(let request): buffer.pack(9, request)
         case .readValueLimit: buffer.pack(10)
+        case .readRecord: buffer.pack(11)
         }
     }
 }

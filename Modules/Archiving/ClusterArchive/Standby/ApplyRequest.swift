@@ -79,6 +79,8 @@ package enum ApplyRequest: Equatable, Sendable {
     case becomeStandby
     /// Answered by `record`.
     case readRecord
+    /// Reads it in format 1 if that can express it, because a command of release 0.6 knows no other.
+    case readEarlierRecord
     /// Answered by `record`, which is the new one if the swap has succeeded.
     case swapRecord(old: StandbyRecord?, new: StandbyRecord)
     /// Fails as `overtaken` unless the record is in this ``StandbyRecord/pass``.

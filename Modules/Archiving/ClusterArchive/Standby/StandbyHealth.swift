@@ -4,7 +4,7 @@ import StateMachines
 /// Judges whether a standby could be promoted with recent data. Times are milliseconds since 1970.
 struct StandbyHealth: Sendable {
     /// How long a follower may be silent, or inside one point.
-    private static let patience: UInt64 = 60_000
+    static let patience: UInt64 = 60_000
 
     /// When this node has first seen a standby whose follower has never reported. That follower may be starting.
     private var unheardSince: UInt64?

@@ -32,6 +32,8 @@ final class LastPoint: @unchecked Sendable {
             completion.take()?.resume()
             return
         }
+        // The wait would only shorten the time for the requests in flight.
+        guard node.archiveWatch.verdict.standstill == nil else { return end(lacking: "it gets no whole points") }
         eventLoop.scheduleTask(in: TimeAmount(limit)) { self.end(lacking: "no whole point was made in time") }
         ask()
     }
@@ -57,7 +59,7 @@ final class LastPoint: @unchecked Sendable {
                 the members again, and run toystore wait --archive
                 """)
         } else {
-            logger?.notice("the archive has all writes that were acknowledged before this stop")
+            logger?.notice("the archive has all writes that were acknowledged before this stop began")
         }
         done.resume()
     }

@@ -251,8 +251,7 @@ final class ControlRunner: @unchecked Sendable {
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
-        statistics.problems? += groups?.upkeep.problems ?? []
-        statistics.problems? += archiveProblems + diskProblems
+        statistics.problems? += archiveProblems + diskProblems + (groups?.upkeep.problems ?? [])
         statistics.sharedSettings = sharedSettings
         statistics.freeBytes = freeBytes.map { UInt64($0) }
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }

@@ -136,7 +136,7 @@ struct RPCService: Sendable {
         case .logbook(.report), .logbook(.orderPoint):
             // `toystore wait` sends these. They show only what the status does.
             try gate.admit(ClientOperation(.status), in: client)
-        case .readRole, .readValueLimit, .findData, .readRecord, .swapRecord, .follow:
+        case .readRole, .readValueLimit, .findData, .readRecord, .readEarlierRecord, .swapRecord, .follow:
             var follower = client
             follower.suitsStandby = true
             try gate.admit(ClientOperation(.restore, of: .all), in: follower)

@@ -22,6 +22,10 @@ final class NextStartWatch: Sendable {
         var keyProblem: HealthProblem?
     }
 
+    /// A listing of the store grows with its size, so only one of so many checks makes it.
+    private static let listingPeriod: Int = 5
+
+    private let checks: Atomic<Int> = Atomic(0)
     private let name: String
     /// The absolute path of the data directory, and its store. The engine's lock keeps that inode from being reused.
     private let data: (path: String, store: Inode)?
@@ -65,7 +69,7 @@ final class NextStartWatch: Sendable {
         guard data != nil || key != nil, !state.withLock({ exchange(&$0.isChecking, with: true) }) else { return }
         storage.runOnTaskThread { [self] isOpen in
             guard isOpen else { return }
-            let (displacement, keyProblem) = (checkData(), checkKey())
+            let (displacement, keyProblem) = (checkData(of: storage), checkKey())
             let earlier = state.withLock { state in
                 exchange(
                     &state, with: State(isDisplaced: state.isDisplaced || displacement != nil, keyProblem: keyProblem))
@@ -75,17 +79,21 @@ final class NextStartWatch: Sendable {
         }
     }
 
-    private func checkData() -> StorageFailure? {
+    private func checkData(of storage: StorageRunner) -> StorageFailure? {
         guard let data else { return nil }
         let found = Self.status(of: data.path + "/store").map { Inode(device: $0.st_dev, number: $0.st_ino) }
-        let lacksFile = ["/store/MANIFEST", "/identity"].contains {
+        let lacksFile = ["/store/MANIFEST", "/identity", "/membership"].contains {
             access(data.path + $0, F_OK) != 0 && errno == ENOENT
         }
-        guard lacksFile || found ?? data.store != data.store else { return nil }
+        let isListingDue = checks.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.listingPeriod)
+        guard lacksFile || found ?? data.store != data.store || isListingDue && storage.lacksSegmentFile() else {
+            return nil
+        }
         return .inputOutput(
             code: ESTALE,
-            "the data directory \(data.path) was deleted, moved or mounted over, so the next start would not find the "
-                + "data. Put it back and restart the node, or save the data with toystore export before you stop it")
+            "the data directory \(data.path), or a file of it, was deleted, moved or mounted over, so the next start "
+                + "would not find the data. Put it back and restart the node, or save the data with toystore export before you stop it"
+        )
     }
 
     private func checkKey() -> HealthProblem? {

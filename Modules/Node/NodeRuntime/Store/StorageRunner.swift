@@ -252,6 +252,9 @@ final class StorageRunner: Sendable {
     /// Returns the room on the disk, unless the engine has none. It may wait for the disk.
     func measureRoom() -> DiskRoom? { (engine as? LogEngine)?.measureRoom() }
 
+    /// Returns whether a file of the log was deleted by another program. It may wait for the disk.
+    func lacksSegmentFile() -> Bool { (engine as? LogEngine)?.lacksSegmentFile() == true }
+
     /// The operations and the number of reads that wait for the disk.
     var backlog: (writes: StoreAdmission, reads: Int) {
         (queue.withLock { $0.work.admission }, waitingReads.load(ordering: .relaxed))

@@ -71,7 +71,7 @@ struct StepConduct {
         if change == .pop, jobs == 1 { return .pop }
         if change == .removalOfMembers { return .release(members: jobs) }
         if jobs > 0 || change == nil { return .work(jobs: jobs) }
-        if passesJobOn, commands.count == 1 { return .writeBack }
+        if passesJobOn, commands.count == 1 { return .work(jobs: 0) }
         if queue != nil, !holdingJob { return .enqueue }
         if hasWrittenBack { return .writeBack }
         if commands.isEmpty { return .data }

@@ -1,7 +1,7 @@
 import GroupSnapshots
 import StateMachines
 
-/// Audits the place regularly, and says what its losses mean for the operator. No point waits for it.
+/// Audits the place regularly, and says what its losses mean for the operator. It runs beside the points.
 final class LossWatch {
     /// The pause for each file of a listing, so that a large archive is listed less often.
     private static let pausePerFile: Duration = .milliseconds(5)

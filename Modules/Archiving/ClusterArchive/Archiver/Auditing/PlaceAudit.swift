@@ -36,6 +36,14 @@ final class PlaceAudit {
     /// Gives the findings, or `nil` if the last ones still hold.
     func run(then next: @escaping ArchiveCompletion<Findings?>) {
         guard isComplete else { return verify(then: next) }
+        // Without its label, the archive cannot be opened, which a verification reports.
+        let listed: ArchiveCompletion<[String]> = unlessFailed(next) { [self] labels in
+            if labels.isEmpty { verify(then: next) } else { compare(then: next) }
+        }
+        context.bucket.names(in: ArchiveNames.labels, parse: { $0 }, then: listed)
+    }
+
+    private func compare(then next: @escaping ArchiveCompletion<Findings?>) {
         let last = census.lastPoint
         let listed: ArchiveCompletion<FileSizes> = unlessFailed(next) { [self] sizes in
             fileCount = sizes.count

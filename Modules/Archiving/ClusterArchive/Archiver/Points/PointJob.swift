@@ -42,7 +42,7 @@ final class PointJob {
         let bases = contents.parts.compactMap { $0.base ?? $0.nextBase }.reduce(0) { $0 + $1.storedBytes }
         if contents.changeWeight > max(bases, context.limits.roundWeight) { return true }
         // Otherwise deleted data would stay in the archive for ever.
-        let isOld = contents.roundTime + context.settings.retention.wholeMilliseconds < startTime
+        let isOld = contents.roundTime + (context.retention ?? context.settings.retention).wholeMilliseconds < startTime
         return isOld && (contents.changeWeight > 0 || parent.checkpoint.hasDroppedBase)
     }
 
@@ -143,7 +143,8 @@ final class PointJob {
 extension PointManifest {
     /// Returns whether neither a reader nor the next point would miss this one.
     fileprivate func repeats(_ parent: PointManifest) -> Bool {
-        contents.files.isEmpty && contents.isCatalogueUnreadable == parent.contents.isCatalogueUnreadable
+        contents.files.isEmpty && contents.interval == parent.contents.interval
+            && contents.isCatalogueUnreadable == parent.contents.isCatalogueUnreadable
             && parts.elementsEqual(parent.parts) { $0.repeats($1) }
     }
 }

@@ -28,7 +28,7 @@ final class StreamRelief {
 
     private let calls: Calls
     private var nextRound: Instant = .zero
-    /// Since when the store has been full, and nothing was dropped.
+    /// Since when the store has been full, and no large log has dropped records.
     private var waitingSince: Instant?
 
     init(_ calls: Calls) { self.calls = calls }
@@ -41,7 +41,6 @@ final class StreamRelief {
         nextRound = .distantFuture
         findLogs(in: groups) { [self] logs in
             let trims = choose(among: logs)
-            if !trims.isEmpty { waitingSince = nil }
             gather(trims) { trim, next in
                 calls.send(trim.step, to: trim.group, then: next)
             } then: { (_: [Result<Done, Setback>]) in
@@ -63,11 +62,15 @@ final class StreamRelief {
             }
         }
         let largest = logs.map(\.log.extent.byteCount).max() ?? 0
-        let delivered = trims(of: logs) { PlantedBug.reliefIgnoresTriggers.isPlanted ? .max : $0.delivered }
-        guard delivered.isEmpty, let waitingSince, waitingSince.duration(to: calls.now) >= Self.patience else {
-            return delivered
+        let large = logs.filter { $0.log.extent.byteCount > largest / 2 }
+        let bound: (Log) -> UInt64 = { PlantedBug.reliefIgnoresTriggers.isPlanted ? .max : $0.delivered }
+        // What a small log gives up must not keep a large one from giving way.
+        if !trims(of: large, through: bound).isEmpty { waitingSince = nil }
+        guard let since = waitingSince, since.duration(to: calls.now) >= Self.patience else {
+            return trims(of: logs, through: bound)
         }
-        return trims(of: logs.filter { $0.log.extent.byteCount > largest / 2 }) { _ in .max }
+        waitingSince = nil
+        return trims(of: large) { _ in .max }
     }
 
     /// Finds the logs that have more than their tails. It leaves out those about which a group does not answer.

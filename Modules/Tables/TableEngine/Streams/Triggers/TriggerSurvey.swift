@@ -66,6 +66,10 @@ final class TriggerSurvey {
                     for (stream, found) in zip(streams, backlogs) where place < found.count {
                         standing.add(found[place], in: stream.name.label, from: own.trigger.position)
                     }
+                    // Nobody knows any more what followed its position. A running trigger reports that itself.
+                    if !standing.isRunning, !all.contains(where: { $0.name.label == own.trigger.position.stream }) {
+                        standing.hasMissedRecords = true
+                    }
                     return standing
                 }
                 next(.success(standings))
