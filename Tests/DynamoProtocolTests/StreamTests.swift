@@ -199,14 +199,14 @@ import Testing
         }
     }
 
-    @Test func `the definition in a backup does not have the stream`() throws {
+    @Test func `the definition in a backup has the stream, so that a restore can name it`() throws {
         _ = try StreamReader(client)
         guard case .table(let table, _) = try client.tables.perform(.describe("books", withSizes: false)).get() else {
             throw TableFailure.notFound(table: "books")
         }
         let definition = String(decoding: try CopyJSON.definition(packed: table.packed), as: UTF8.self)
-        #expect(definition.contains("books") && !definition.contains("Stream"))
-        #expect(try #require(try PinnedTables.definition(in: table.packed)).schema.stream == nil)
+        #expect(definition.contains("books") && definition.contains(#""StreamEnabled":true"#))
+        #expect(try #require(try PinnedTables.definition(in: table.packed)).schema.stream == table.schema.stream)
     }
 
     @Test func `a purge needs the grant to write, and sizes leave out what the caller may not see`() throws {

@@ -42,7 +42,7 @@ import Testing
         let operatorOptions = [
             "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",
             "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table", "--channel", "--lost",
-            "--table", "--adopt-archive", "--follow", "--no-archive", "--verify",
+            "--table", "--adopt-archive", "--follow", "--no-archive", "--verify", "--remove",
         ]
         // SwiftPM, redis-cli and groupadd have these.
         let foreignOptions = ["--traits", "--tls", "--system", "--force"]

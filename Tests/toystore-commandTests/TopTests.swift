@@ -38,10 +38,10 @@ extension MemberStatus {
             report.text(for: Screen()) == """
                 cluster toys: 3 members, 2 000 gets/s, 0 puts/s, 0 failures/s
 
-                NAME       STATE  GETS/S  PUTS/S  FAILS/S     P50      P99  KEYS     DISK  HINTS
-                working    up      2 000       0        0  850 µs  12.3 ms     7  2.0 KiB      0
-                old        up          -       -        -       -        -     7        -      0
-                restarted  up          -       -        -  850 µs  12.3 ms     7  2.0 KiB      0
+                NAME       STATE  GETS/S  PUTS/S  FAILS/S     P50      P99  KEYS     DISK  FREE  HINTS
+                working    up      2 000       0        0  850 µs  12.3 ms     7  2.0 KiB     -      0
+                old        up          -       -        -       -        -     7        -     -      0
+                restarted  up          -       -        -  850 µs  12.3 ms     7  2.0 KiB     -      0
                 1 of the members cannot report a load: upgrade them
 
                 """)

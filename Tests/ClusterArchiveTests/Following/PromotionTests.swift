@@ -138,7 +138,9 @@ import Testing
         #expect(try old == old.inFirstFormat && old != site.record())
         var new = old
         new.isPromoted = true
-        #expect(try site.cluster.ask(.swapRecord(old: new, new: new)) == .record(old))
+        var stale = old
+        stale.heardAt += 1
+        #expect(try site.cluster.ask(.swapRecord(old: stale, new: new)) == .record(old))
         #expect(try site.cluster.ask(.swapRecord(old: old, new: new)) == .record(new))
         #expect(try site.record() == new)
     }
