@@ -11,11 +11,9 @@ parts=(--table=orders --atomic-db=0 --prefix=cart/)
 
 # open_site FIRST: starts a cluster of three from this index on, with an archive of its own.
 open_site() {
-    local index
-    for index in "$1" $(($1 + 1)) $(($1 + 2)); do
-        [[ -n ${ports[index]-} ]] || { new_port && ports[index]=$port; }
-        serve "$index" --seed "127.0.0.1:${ports[$1]}" --archive "s3://$bucket/$1" --archive-every 10m
-    done
+    local index options=(--archive "s3://$bucket/$1" --archive-every 10m)
+    serve "$1" "${options[@]}"
+    for index in $(($1 + 1)) $(($1 + 2)); do serve "$index" --seed "127.0.0.1:${ports[$1]}" "${options[@]}"; done
     at "$1" settle
 }
 

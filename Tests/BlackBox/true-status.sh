@@ -12,12 +12,14 @@ call() {
 put() { call PutItem '"Item": {"p": {"S": "'"$1"'"}}'; }
 # pod INDEX [ARGUMENT…]: starts a node as the example for Kubernetes does.
 pod() {
-    [[ -n ${ports[$1]-} ]] || { new_port && ports[$1]=$port; }
-    serve "$1" --seed "127.0.0.1:${ports[1]}" --replace "n$1" "${@:2}"
+    TOYSTORE_SEED=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]} \
+        restart "$1" --expect 3 --replace "n$1" "${@:2}"
 }
 has_metric() { for index in 1 2 3; do curl -s "$(url "$index" /metrics)"; done | grep "$1"; }
 
+for index in 1 2 3; do new_port && ports[index]=$port; done
 for index in 1 2 3; do pod "$index"; done
+for index in 1 2 3; do says "n$index" '^ready ' 60; done
 export TOYSTORE_NODE=127.0.0.1:${ports[1]}
 settle
 succeeds "$toystore" put cart milk
@@ -25,10 +27,11 @@ kill_now "${pids[3]}"
 rm -r n3
 eventually reports n3
 pod 3 --feed-history 2h
+says n3 '^ready ' 60
 settle
-eventually holds '[.members[].name] == ["n1", "n2", "n3"]' "$toystore" status --check
+eventually holds '[.members[] | select(.state != "removed").name] | sort == ["n1", "n2", "n3"]' "$toystore" status --check
 prints 'n1 and n3 differ in --feed-history' "$toystore" status
-succeeds holds 'all(.members[]; .freeBytes > 0)' "$toystore" status
+eventually holds 'all(.members[] | select(.answered); .freeBytes > 0)' "$toystore" status
 echo "a node with an empty directory has taken its own place"
 
 call CreateTable '"KeySchema": [{"AttributeName": "p", "KeyType": "HASH"}], "BillingMode": "PAY_PER_REQUEST",

@@ -44,6 +44,13 @@ struct ArchiveReaderTests {
         #expect(try sample.choose(at: 35_000).manifest.point.number == 3)
     }
 
+    @Test func `a missing point before a partial one may have been whole`() throws {
+        try sample.addChanges()
+        try sample.addPoint { draft, _ in draft.markCatalogueUnreadable() }
+        sample.files[sample.manifests[1].file.name] = nil
+        #expect(archiveFailure { try sample.choose() } == .missingPoints(2...2))
+    }
+
     @Test func aTimeOutsideTheWindowIsRefusedWithTheWindow() throws {
         for _ in 1...2 { try sample.addChanges() }
         sample.time = 50_000

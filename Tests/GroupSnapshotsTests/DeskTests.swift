@@ -77,6 +77,7 @@ import Testing
         let shared = try take(2)
         #expect(try take(3) == shared)
         #expect(try take(1) != shared)
+        bank.scheduler.run(for: .seconds(5))
         for claim: UInt64 in [1, 2, 2] { try ask(.release(claim: claim)) }
         #expect(try ask(.renew(shared)) == .done)
         try ask(.release(claim: 3))

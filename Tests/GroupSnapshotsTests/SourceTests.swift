@@ -84,6 +84,12 @@ import Testing
         #expect(try bank.point(after: last) == last)
     }
 
+    @Test func `a point releases the unpublished pins of an earlier term`() throws {
+        _ = try bank.point(term: 1)
+        let later = try bank.point(term: 2)
+        #expect(try Array(bank.groups.pins(of: Bank.database)) == [later.pins[0].id])
+    }
+
     @Test func anEarlierTermChangesNothing() throws {
         let point = try bank.point(term: 2)
         #expect(bank.take(.archive(databases: [Bank.database], term: 1, keeping: nil)).failureKind == .superseded)

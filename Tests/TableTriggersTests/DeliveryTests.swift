@@ -106,4 +106,12 @@ import Testing
         streams.run(1)
         #expect(streams.stored?.position == streams.written[1])
     }
+
+    @Test func `while a failing record is searched, a batch only doubles`() {
+        streams.write(12)
+        let copy = TriggerCopy(on: streams) { $0.batchSize = 8 }
+        copy.answer(.failed(""), .failed(""))
+        streams.run(3)
+        #expect(copy.batches.map(\.count) == [8, 4, 2, 4, 8, 2])
+    }
 }

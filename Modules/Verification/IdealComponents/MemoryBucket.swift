@@ -27,6 +27,8 @@ package final class MemoryBucket: Bucket {
         package var isLocked: (String) -> Bool = { _ in false }
         /// Whether each call is refused, as for wrong keys.
         package var refusesAll: Bool = false
+        /// The kind of each refusal.
+        package var refusal: ArchiveFailure.Kind = .inaccessible
 
         package init() {}
 
@@ -84,7 +86,7 @@ package final class MemoryBucket: Bucket {
             scheduler.after(delay) { [store] in
                 next(
                     store.refuses(call)
-                        ? .failure(ArchiveFailure(.inaccessible, "the bucket refuses \(call)")) : .success(effect()))
+                        ? .failure(ArchiveFailure(store.refusal, "the bucket refuses \(call)")) : .success(effect()))
             }
         case .fails(let delay, let effectDelay):
             if let effectDelay { scheduler.after(effectDelay) { [store] in if !store.refuses(call) { _ = effect() } } }

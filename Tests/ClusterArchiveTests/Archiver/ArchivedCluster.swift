@@ -16,7 +16,7 @@ final class ArchivedCluster: ArchiverPort {
 
     static let database = ByteBuffer(string: "db")
 
-    let ownerCount: Int = 3
+    var ownerCount: Int = 3
     let scheduler: IdealScheduler
     let groups: IdealGroups
     let keys: IdealKeys = IdealKeys()

@@ -252,4 +252,42 @@ private final class Electorate {
         let counts = [1000, 61_000, 61_001].map { health.judge(as: .standby, with: [], at: $0).problems.count }
         #expect(counts == [0, 0, 1])
     }
+
+    @Test func `each point of a standby has its own minute`() {
+        var record = StandbyRecord(archive: 1, place: "/a")
+        var health = ArchiveHealth(place: nil)
+        for number in 1...5 {
+            let time = UInt64(number) * 40_000
+            record.begin(StandbyPoint(number: 2 * number, time: time))
+            record.finish()
+            record.begin(StandbyPoint(number: 2 * number + 1, time: time))
+            record.heardAt = time
+            health.receive(.record(record))
+            #expect(health.judge(as: .standby, with: [], at: time).problems.isEmpty)
+        }
+    }
+
+    @Test func `with a long interval, one partial point is not a problem`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.settings.interval = .seconds(200)
+        cluster.start()
+        cluster.run(10)
+        cluster.keys.silentMembers = 2
+        try cluster.write("later")
+        cluster.run(200)
+        let report = try cluster.report()
+        var health = ArchiveHealth(place: "/a")
+        health.receive(.logbook(report))
+        #expect(report.status?.isWhole == false)
+        #expect(health.judge(as: .ordinary, with: [], at: cluster.scheduler.time.wall).standstill == nil)
+    }
+
+    @Test func `half of the owners are too few for a whole point`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.ownerCount = 2
+        cluster.start()
+        cluster.keys.silentMembers = 1
+        try cluster.work(for: 5)
+        #expect(try cluster.report().status?.isWhole == false)
+    }
 }

@@ -158,4 +158,24 @@ import Testing
         for name in cluster.names(in: ArchiveNames.labels) { cluster.files[name] = nil }
         #expect(try watch(for: 8).contains { $0.contains(ArchiveNames.labels) })
     }
+
+    @Test func `the loss of the only point's data begins new bases`() throws {
+        cluster.settings.limits.files.blockBytes = 1 << 20
+        cluster.settings.limits.baseInterval = .seconds(1)
+        cluster.start()
+        let chain = try cluster.open().index.points
+        try #require(chain.count == 1)
+        cluster.files[try firstFile(of: 1)] = nil
+        cluster.run(10)
+        #expect(try cluster.breaks == 1 && cluster.restore() == cluster.state)
+    }
+
+    @Test(arguments: ["same", "other"])
+    func `a locked file counts as written only if it has the same bytes`(text: String) {
+        cluster.files["data/a"] = ByteBuffer(string: text)
+        cluster.bucket.store.isLocked = { _ in true }
+        let bucket = RetryingBucket(cluster.bucket, scheduler: cluster.scheduler, limits: .tiny)
+        let result = cluster.scheduler.result { bucket.put(ByteBuffer(string: "same"), as: "data/a", then: $0) }
+        #expect(((try? result.get()) != nil) == (text == "same"))
+    }
 }

@@ -174,4 +174,17 @@ import Testing
         let entry = try cluster.wait { backups.describe(1, then: $0) }
         #expect(entry?.details == ByteBuffer(string: "details"))
     }
+
+    @Test func `the rows of a deleted table leave the archive, although later points change no row`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.settings.retention = .seconds(20)
+        cluster.start()
+        cluster.run(3)
+        let first = cluster.names(in: ArchiveNames.data)
+        try cluster.drop("orders")
+        cluster.run(2)
+        try cluster.create("empty")
+        cluster.run(100)
+        #expect(!first.isEmpty && Set(first).isDisjoint(with: cluster.names(in: ArchiveNames.data)))
+    }
 }

@@ -144,4 +144,21 @@ import Testing
         #expect(try site.cluster.ask(.swapRecord(old: old, new: new)) == .record(new))
         #expect(try site.record() == new)
     }
+
+    @Test func `a place that the operator has named must be there`() throws {
+        try fallBehind()
+        site.primary.archive.files = [:]
+        #expect(throws: FollowFailure.self) { try site.promote(isRequired: true) }
+        #expect(site.cluster.ring.role == .standby)
+    }
+
+    @Test func `a value that is too large is found behind many others`() throws {
+        try site.follow()
+        site.cluster.valueByteLimit = 10
+        for number in 100..<400 { site.primary.rows[.keys]?["k\(number)"] = "small" }
+        try site.addPoint(setting: "z", to: "eleven byte")
+        site.scheduler.run(for: .seconds(30))
+        #expect(try site.record()?.applying == nil)
+        try site.expect(point: 1)
+    }
 }

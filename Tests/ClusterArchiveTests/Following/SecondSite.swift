@@ -86,12 +86,14 @@ final class SecondSite {
     }
 
     func promote(
-        at place: MemoryBucket? = nil, readsArchive: Bool = true, cipher: (any Cipher)? = nil, acceptsLoss: Bool = false
+        at place: MemoryBucket? = nil, readsArchive: Bool = true, cipher: (any Cipher)? = nil,
+        acceptsLoss: Bool = false,
+        isRequired: Bool = false
     ) throws
         -> Promotion.Outcome
     {
         let bucket = place ?? primary.archive.bucket
-        let source = PromotionSource(cipher: cipher, scratch: primary.archive.scratch, isRequired: false) { _ in
+        let source = PromotionSource(cipher: cipher, scratch: primary.archive.scratch, isRequired: isRequired) { _ in
             .success(bucket)
         }
         let promotion = Promotion(of: link(of: nil), from: readsArchive ? source : nil, acceptsLoss: acceptsLoss)

@@ -187,12 +187,13 @@ import Testing
         client.expect("Scan", on: "copy", has: "'Count':3")
     }
 
-    @Test func `a restore outlasts a short outage of the bucket`() {
+    @Test(arguments: [ArchiveFailure.Kind.unavailable, .inaccessible, .absent])
+    func `a restore outlasts a short outage of the bucket`(kind: ArchiveFailure.Kind) {
         order()
-        cluster.failBucket { _ in true }
+        (cluster.bucket.store.refusesAll, cluster.bucket.store.refusal) = (true, kind)
         client.desk.runsRestores = true
         cluster.run(4)
-        cluster.heal()
+        cluster.bucket.store.refusesAll = false
         cluster.run(5)
         client.expect("Scan", on: "copy", has: "'Count':3")
     }

@@ -128,4 +128,13 @@ import Testing
         shop.settle()
         #expect(try shop.streams().isEmpty && standing().hasMissedRecords)
     }
+
+    @Test func `the lag of a trigger in an earlier stream counts`() throws {
+        shop.insert(0..<1)
+        try save(at: 0)
+        shop.disable()
+        shop.tables.wait(.seconds(100))
+        shop.enable()
+        #expect(try standing().lag >= .seconds(100))
+    }
 }
