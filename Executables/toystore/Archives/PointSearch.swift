@@ -120,8 +120,8 @@ struct PointSearch {
         )
     }
 
-    /// Returns the last time at which a table that is gone could be restored. Unless the note has that, it looks back in
-    /// growing steps, and then bisects, so it can miss a table whose life was short compared to its age.
+    /// Returns the last time at which a table that is gone could be restored. Unless the note has that, it looks back
+    /// in growing steps, and then bisects, so it can miss a table whose life was short compared to its age.
     private func lastTime(of name: String, before time: UInt64?) async throws -> UInt64? {
         let table = PointScope.table(named: name)
         let points: [PointName] = try await archive.index().points.filter { $0.time <= time ?? .max }.reversed()

@@ -27,8 +27,8 @@ enum LambdaFormat {
         return Array(JSONSlice(members: [("Records", list)]).bytes) + [UInt8(ascii: "\n")]
     }
 
-    /// Judges the output of a function that has returned. It need not be JSON, unless it has a list of failures. Lambda's
-    /// tools print the error of a function, and exit with 0.
+    /// Judges the output of a function that has returned. It need not be JSON, unless it has a list of failures.
+    /// Lambda's tools print the error of a function, and exit with 0.
     static func outcome(of output: [UInt8]) -> DeliveryOutcome {
         guard output.count <= responseByteLimit else { return .failed("its output has more than 6 MiB") }
         guard !reportsError(output) else { return .failed("it has reported an error\(excerpt(of: output))") }

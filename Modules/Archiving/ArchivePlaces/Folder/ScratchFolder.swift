@@ -35,7 +35,8 @@ package final class ScratchFolder: FileStore {
 
     deinit {
         let path = store.folder.root.path
-        // Unlocking may block too, so the lock ends on the thread. It removes its file, and so must not do that meanwhile.
+        // Unlocking may block too, so the lock ends on the thread. It removes its file, and so must not do that
+        // meanwhile.
         let last = state.withLock { $0 }
         store.thread.execute { withExtendedLifetime(last) { try? FileManager.default.removeItem(atPath: path) } }
     }

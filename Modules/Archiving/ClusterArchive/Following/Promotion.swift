@@ -18,7 +18,8 @@ package final class Promotion {
     private let source: PromotionSource?
     private let acceptsLoss: Bool
     private var applier: PointApplier?
-    /// The time of the latest whole point when the archive was opened. A primary that still runs must not delay the end.
+    /// The time of the latest whole point when the archive was opened. A primary that still runs must not delay the
+    /// end.
     private var goal: UInt64 = .max
     private var setback: FollowFailure?
     private var graceEnd: Instant?

@@ -124,7 +124,8 @@ package final class StandbyFollower {
         applier.close()
     }
 
-    /// Tells the cluster that a follower runs and what keeps failing, and notices a promotion, also during a long load or pause.
+    /// Tells the cluster that a follower runs and what keeps failing, and notices a promotion, also during a long load
+    /// or pause.
     private func beat() {
         guard known.refusal == nil else { return }
         let again: FollowCompletion<Void> = { [link] _ in link.scheduler.after(link.limits.heartbeat) { self.beat() } }

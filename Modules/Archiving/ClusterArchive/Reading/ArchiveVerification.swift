@@ -40,8 +40,8 @@ package final class ArchiveVerification {
 
     package convenience init(of archive: ArchiveReader) { self.init(of: archive, from: 1, by: nil) }
 
-    /// Creates one that leaves out the files of earlier points. With a listing that is younger than the archive's index,
-    /// it goes by that instead of the blocks.
+    /// Creates one that leaves out the files of earlier points. With a listing that is younger than the archive's
+    /// index, it goes by that instead of the blocks.
     init(of archive: ArchiveReader, from first: Int, by sizes: FileSizes?) {
         let points = archive.index.kept.drop { $0.number < first }
         self.archive = archive

@@ -173,8 +173,8 @@ public final class NodeServer: Sendable {
 
     /// Stops the node: closes its port, waits up to `grace` for the requests in flight, closes the storage, and
     /// releases the data directory. It rejects new requests in the last fifth of that time, and responses get up to a
-    /// second more to leave. If the cluster has an archive, the node first waits for a point within that time. It remains a member of its cluster. If it is already stopping, this waits until it
-    /// has stopped.
+    /// second more to leave. If the cluster has an archive, the node first waits for a point within that time. It
+    /// remains a member of its cluster. If it is already stopping, this waits until it has stopped.
     public func stop(grace: Duration = .seconds(5)) async {
         await stop(grace: grace, refusingFor: grace / 5)
     }

@@ -11,8 +11,8 @@ struct StandbyTroubleScript {
 
     let site: StandbySite
 
-    /// The place goes back twice. The first time, the follower sees the next point only when the numbers have passed its
-    /// own; the second time, they never do.
+    /// The place goes back twice. The first time, the follower sees the next point only when the numbers have passed
+    /// its own; the second time, they never do.
     func setPlaceBack() throws {
         try addPoints(2)
         let copy = site.archive.copy

@@ -47,7 +47,8 @@ final class Housekeeper {
         checkpoint.storedBytes = storedBytes
     }
 
-    /// Begins to delete the files of failed attempts. Those that it leaves, such as locked ones, go with the point of their number.
+    /// Begins to delete the files of failed attempts. Those that it leaves, such as locked ones, go with the point of
+    /// their number.
     func discard(_ names: [String]) {
         guard let done = begin(.leftovers) else { return }
         let ended: ArchiveCompletion<Void> = { result in
