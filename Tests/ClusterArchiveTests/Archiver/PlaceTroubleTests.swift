@@ -178,4 +178,29 @@ import Testing
         let result = cluster.scheduler.result { bucket.put(ByteBuffer(string: "same"), as: "data/a", then: $0) }
         #expect(((try? result.get()) != nil) == (text == "same"))
     }
+
+    @Test func `a loss stays a problem until a whole point follows it`() throws {
+        cluster.start()
+        try cluster.work(for: 4)
+        cluster.run(2)
+        cluster.keys.silentMembers = 2
+        cluster.files[try firstFile(of: 4)] = nil
+        try cluster.work(for: 15)
+        #expect(try cluster.report().problem?.contains("has lost files") == true)
+        cluster.heal()
+        cluster.run(8)
+        #expect(try cluster.report().problem == nil)
+    }
+
+    @Test func `a place can be adopted although its note names a point that it lacks`() throws {
+        cluster.start()
+        try cluster.work(for: 3)
+        let earlier = cluster.files
+        try cluster.work(for: 8)
+        cluster.stop()
+        cluster.files = earlier.merging(cluster.files.filter { $0.key.hasPrefix(ArchiveNames.notes) }) { $1 }
+        cluster.start()
+        try cluster.adopt()
+        #expect(try cluster.restore() == cluster.state && cluster.report().problem == nil)
+    }
 }

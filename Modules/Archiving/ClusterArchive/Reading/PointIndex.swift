@@ -117,6 +117,8 @@ package struct PointIndex: Sendable {
         kept.replaceSubrange(early, with: kept[early].filter { note.keeps($0.number) })
     }
 
+    mutating func forgetPoints(after number: Int) { kept.removeSubrange(position(of: number + 1)...) }
+
     private mutating func insert(_ point: PointName) {
         let end = position(of: point.number + 1)
         if !kept[position(of: point.number)..<end].contains(point) { kept.insert(point, at: end) }

@@ -19,6 +19,7 @@ final class HealthDrill {
     private let site: IdealSite
     private let nodes: ArchiverNodes
     private let reader: IdealScheduler = IdealScheduler()
+    private let hasLongRounds: Bool
     private var health: ArchiveHealth
     private var verdict: ArchiveHealth.Verdict = ArchiveHealth.Verdict()
     /// When the check has last failed, or the place has last lost anything.
@@ -36,6 +37,9 @@ final class HealthDrill {
         _ = site.tables
         nodes = ArchiverNodes(in: site, at: site, seed: generator.next())
         nodes.settings.retention = .seconds(40)
+        // Otherwise new bases soon make up for a loss, whether or not it was noticed.
+        hasLongRounds = seed % 2 == 1
+        if hasLongRounds { nodes.settings.limits.roundWeight = 1 << 30 }
         health = ArchiveHealth(place: nodes.settings.place)
     }
 
@@ -61,7 +65,8 @@ final class HealthDrill {
     private func cause(_ mishap: Mishap) {
         switch mishap {
         case .lostFile, .cutFile:
-            let names = nodes.store.files.keys.filter { !$0.hasPrefix(ArchiveNames.labels) }.sorted()
+            var names = nodes.store.files.keys.filter { !$0.hasPrefix(ArchiveNames.labels) }.sorted()
+            if hasLongRounds { names = names.filter { $0.hasPrefix(ArchiveNames.data) }.suffix(8) }
             guard let name = names.randomElement(using: &site.generator) else { return }
             site.report("it hits \(name)")
             nodes.store.files[name] = mishap == .lostFile ? nil : ByteBuffer(string: "TOYA")

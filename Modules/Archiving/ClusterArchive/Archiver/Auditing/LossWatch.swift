@@ -13,6 +13,8 @@ final class LossWatch {
     private var failure: ArchiveFailure?
     /// What the last audit has newly found. It lasts until one finds nothing new.
     private var news: ArchiveFailure?
+    /// A loss that no whole point follows yet, so that a restore of the latest one may fail.
+    private var openLoss: ArchiveFailure?
     private var lostBackups: [UInt64] = []
 
     init(_ context: ArchiverContext) {
@@ -21,11 +23,15 @@ final class LossWatch {
         nextAudit = context.now
     }
 
-    var trouble: ArchiveFailure? { news ?? (lostBackups.isEmpty ? nil : .lostBackups(lostBackups.count)) ?? failure }
+    var trouble: ArchiveFailure? {
+        news ?? openLoss ?? (lostBackups.isEmpty ? nil : .lostBackups(lostBackups.count)) ?? failure
+    }
 
     /// Begins an audit if one is due, for a chain whose files are in the bucket.
     func tend(_ chain: ArchiveChain) {
         audit.follow(chain)
+        let wholeUntil: UInt64 = chain.checkpoint.whole.map { $0.last ?? .max } ?? 0
+        openLoss = chain.losses.last.flatMap { wholeUntil < $0.first ? .lostFiles($0) : nil }
         lostBackups.removeAll { id in !chain.backups.contains { $0.id == id } }
         guard chain.note != nil, nextAudit <= context.now, findings == nil else { return }
         nextAudit = .distantFuture

@@ -107,6 +107,8 @@ struct ArchiveChain {
         checkpoint.heldUntil = index.heldUntil(last.point)
         checkpoint.deletedTables = note?.deletedTables ?? []
         checkpoint.clock = RetentionClock(time: checkpoint.heldUntil)
+        var index = index
+        index.forgetPoints(after: last.point.number)
         checkpoint.whole = RestorableSpan(index.window, isOpen: last.point.isWhole)
         checkpoint.tables = TableSpan.all(in: last) { RestorableSpan(index.window(of: $1), isOpen: $1.isRestorable) }
         try updateNote(from: nil, isDue: true)

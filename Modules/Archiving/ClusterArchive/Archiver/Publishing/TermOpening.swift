@@ -111,7 +111,12 @@ struct TermOpening {
             plan.write.set(LogbookTag.backupsVersion.key, to: context.scheduler.draw().packed)
             next(.success(plan))
         }
-        archive.manifest(of: last.number, then: read)
+        archive.manifest(of: last.number) { result in
+            // A note may have been written after the place had gone back.
+            guard result == .failure(.missingFile(last.fileName)), let listed = archive.index.points.dropLast().last
+            else { return read(result) }
+            archive.manifest(of: listed.number, then: read)
+        }
     }
 
     private func finished(_ given: Plan, for holder: UInt64) throws(ArchiveFailure) -> Plan {
