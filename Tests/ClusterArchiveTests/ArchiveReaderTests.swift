@@ -51,6 +51,19 @@ struct ArchiveReaderTests {
         #expect(archiveFailure { try sample.choose() } == .missingPoints(2...2))
     }
 
+    @Test func `a reader forgets a second history that has left the place`() throws {
+        let copy = sample.files
+        try sample.addChanges()
+        let other = sample.manifests[1].file
+        sample.goBack(to: copy)
+        for _ in 1...2 { try sample.addChanges() }
+        sample.put(other)
+        let archive = try sample.open()
+        sample.files[other.name] = nil
+        try sample.wait(archive.refresh)
+        #expect(archive.index.points.map(\.number) == [1, 2, 3])
+    }
+
     @Test func aTimeOutsideTheWindowIsRefusedWithTheWindow() throws {
         for _ in 1...2 { try sample.addChanges() }
         sample.time = 50_000

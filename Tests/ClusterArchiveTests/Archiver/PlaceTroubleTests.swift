@@ -183,12 +183,16 @@ import Testing
         cluster.start()
         try cluster.work(for: 4)
         cluster.run(2)
-        cluster.keys.silentMembers = 2
+        // The new base of these keys takes long.
+        for key in 0..<200 { try cluster.set("k\(key)", to: "v", in: "keys") }
+        cluster.run(2)
+        cluster.queryTime = .milliseconds(500)
         cluster.files[try firstFile(of: 4)] = nil
-        try cluster.work(for: 15)
+        cluster.run(15)
+        #expect(try cluster.report().status?.isWhole == false)
         #expect(try cluster.report().problem?.contains("has lost files") == true)
-        cluster.heal()
-        cluster.run(8)
+        cluster.queryTime = .milliseconds(3)
+        cluster.run(15)
         #expect(try cluster.report().problem == nil)
     }
 

@@ -33,6 +33,8 @@ package final class ArchiveReader {
 
     /// Learns of new and retired points, and of a place that has gone back. Without any, it costs three short listings.
     package func refresh(then next: @escaping ArchiveCompletion<Void>) {
+        // A listing of several pages has two histories if the place has gone back between them.
+        guard !index.hasFork else { return startOver(then: next) }
         // The note comes first, so that the listing has each point that the note knows of.
         readNewerNote(then: unlessFailed(next) { self.listPoints(note: $0, then: next) })
     }

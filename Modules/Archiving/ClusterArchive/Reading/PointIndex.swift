@@ -97,6 +97,8 @@ package struct PointIndex: Sendable {
         )
     }
 
+    var hasFork: Bool { zip(kept, kept.dropFirst()).contains { $0.number == $1.number } }
+
     /// The last point before the first gap. Only the points after it need to be listed again.
     var lastGapless: PointName? {
         var last: PointName?
