@@ -88,7 +88,9 @@ echo outage >next && mv next phase
 others=($((master % 3 + 1)) $(((master + 1) % 3 + 1)))
 kill_now "${pids[others[0]]}" "${pids[others[1]]}"
 sleep 60
-[[ $(named_by "$master") == '*-1' ]] || fail "a node without a majority names $(named_by "$master")"
+[[ -z $(named_by "$master") ]] || fail "a node without a majority names $(named_by "$master")"
+[[ $(resp $((ports[master] + 4)) PING) != *PONG* ]] ||
+    fail "a Sentinel without a master keeps its clients"
 [[ $(resp $((ports[master] + 3)) ROLE) == slave* ]] || fail "a node without a majority says that it is the master"
 revive "${others[@]}"
 go_on "minute without a majority" "${survivors[@]}"

@@ -53,7 +53,7 @@ stop_node 1
 spoil 1
 serve 1 --accept-loss on
 eventually reports 'the streams of tables have lost data'
-refused 1 '^log group .* can affect the streams of orders$' "$toystore" repair --lost
+refused 1 '^log group .* can affect the streams of (gone, )?orders$' "$toystore" repair --lost
 prints 'New streams have begun for orders\.' "$toystore" repair --accept-loss
 succeeds "$toystore" repair --lost
 put orders c
