@@ -48,8 +48,9 @@ package final class StandbyFollower {
         status.time = link.scheduler.time.wall
         status.isArchivePartial = applier.archive.index.points.last?.isWhole == false
         status.progress = progress
-        // A load that moves again may take hours to succeed.
-        if status.progress != nil, status.progress != progressAtTrouble { status.trouble = nil }
+        // A load that moves again may take hours to succeed. But each attempt moves until the standby refuses it.
+        let isRefused = known.trouble?.clusterKind == .refused
+        if status.progress != nil, status.progress != progressAtTrouble, !isRefused { status.trouble = nil }
         return status
     }
 
