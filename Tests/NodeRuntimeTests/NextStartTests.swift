@@ -24,6 +24,7 @@ import Testing
             if fate == "replaced" { try files.copyItem(atPath: path + ".old", toPath: path) }
             while await node.clusterStatus().problems?.contains(where: { $0.message.contains("mounted over") }) != true
             {
+                // The watch has its own timer, and sends no event.
                 try await Task.sleep(for: .milliseconds(100))
             }
             if case .written = await node.put("later", "v") { Issue.record("a write is acknowledged") }

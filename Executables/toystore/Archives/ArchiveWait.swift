@@ -43,6 +43,7 @@ struct ArchiveWait {
             if deadline.map({ $0 <= .now }) == true { throw CommandFailure(.cannotServe, "still \(line)") }
             if isLate, !insists, let problem { throw CommandFailure(.cannotServe, problem) }
             if isLate { display.show(line, line: line, at: .now) }
+            // It polls, because the logbook sends no event. A late round also asks for the status, and so is rarer.
             try await Task.sleep(for: .milliseconds(isLate ? 500 : 100))
         }
     }

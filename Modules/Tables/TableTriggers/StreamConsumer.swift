@@ -4,7 +4,8 @@ import PlantedBugs
 import StateMachines
 import TableEngine
 
-/// The work of the copy that has the lease: it reads a batch, delivers it, and saves the position.
+/// The work of the copy that has the lease: it delivers a batch and saves the position, and reads the next one
+/// meanwhile.
 final class StreamConsumer {
     private static let pollPause: Duration = .milliseconds(100)
     private static let successorPause: Duration = .seconds(1)
