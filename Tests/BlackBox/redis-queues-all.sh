@@ -29,7 +29,8 @@ runs_jobs() {
 waits() { resp "$atomic" 'INFO clients' | grep -q "blocked_clients:$1"; }
 
 resp "$atomic" 'BLPOP outage 0' >popped.log &
-started+=("$!")
+waiter=$!
+started+=("$waiter")
 eventually waits 1
 celery --app celery_jobs worker --concurrency 1 --loglevel info >celery.log 2>&1 &
 started+=("$!")
@@ -42,12 +43,16 @@ eventually waits 3
 kill_now "${pids[@]:2}"
 # Longer than the lease of a session.
 sleep 70
+# The node sends a blocked client away, which may find another one that serves.
+ends "$waiter" 1
+! grep -q . popped.log || fail "a blocked client gets a reply, and not the end of its connection" popped.log
 reply=$(resp "$atomic" 'RPUSH outage refused')
 [[ $reply == -LOADING* ]] || fail "without a majority, a push gets \"$reply\"" n1.log
 for index in 2 3; do restart "$index" "${cluster_options[@]}"; done
 eventually "$toystore" status --check
 runs_jobs after
 passes redis-cli -e -p "$atomic" RPUSH outage job
-says popped '^outage job$' 60
+reply=$(resp "$atomic" 'BLPOP outage 60')
+[[ $reply == 'outage job' ]] || fail "a client that was sent away has taken a job: \"$reply\"" n1.log
 [[ $(wc -l <runs) == 4 ]] || fail "a job has run twice" runs
 echo "idle workers outlast an outage"
