@@ -10,7 +10,8 @@ struct Status: Verb {
         abstract: "Show the members, their data, and transfers.",
         usage: "toystore status [--wide] [--check [--ignore <kind>]] [<options>]")
 
-    @Flag(help: "Include IDs, former members and the epoch, however narrow the terminal is.") var wide = false
+    @Flag(help: "Include IDs, free space, former members and the epoch, however narrow the terminal is.") var wide =
+        false
     @Flag(help: "Exit with 1 unless the cluster is healthy, and say why not.") var check = false
     @Option(
         help: ArgumentHelp(

@@ -19,6 +19,7 @@ struct StatusReport {
         let usage = UsageReport(rows: status.usage ?? [])
         let rest: String = usage.section(for: screen) + usage.omission + usage.shards + transfers(for: screen)
         return screen.wrapped(header) + "\n" + members(for: isWide ? Screen(hasColours: screen.hasColours) : screen)
+            + (isWide ? room : "")
             + screen.wrapped(warnings.map { screen.styled(String($0), .warning) + "\n" }.joined())
             + rest
     }
@@ -41,14 +42,13 @@ struct StatusReport {
     private func members(for screen: Screen) -> String {
         let columns: [Table.Alignment] = [.left, .left, .left, .right, .right, .right, .right, .right, .left]
         let hasZones = isWide || present.contains { !$0.zone.isEmpty }
-        let further = (hasZones ? ["ZONE"] : []) + (isWide ? ["ID", "FREE"] : [])
+        let further = (hasZones ? ["ZONE"] : []) + (isWide ? ["ID"] : [])
         var table = Table(columns: columns + further.map { _ in .left })
         table.add(
             header: ["NAME", "ADDRESS", "STATE", "OWNED", "HELD", "KEYS", "BYTES", "HINTS", "VERSION"] + further,
             optional: ["VERSION", "HELD", "ADDRESS", "ZONE", "OWNED", "HINTS", "BYTES"])
         let shown = (isWide ? status.members : present).sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         for member in shown {
-            let free: String = member.freeBytes.map { Quantity.bytes(UInt64(clamping: $0)) } ?? "-"
             table.add(
                 [
                     member.name + (member.id == status.`self` ? " *" : ""), member.address, status.state(of: member),
@@ -57,9 +57,17 @@ struct StatusReport {
                     member.answered ? Quantity.bytes(UInt64(clamping: member.bytes)) : "-",
                     member.answered ? count(member.hintsPending) : "-",
                     member.version,
-                ] + [member.zone, member.id, free].prefix(further.count), styles: [2: member.style])
+                ] + [member.zone, member.id].prefix(further.count), styles: [2: member.style])
         }
         return table.text(for: screen) + (shown.contains { $0.id == status.`self` } ? "* answered this request\n" : "")
+    }
+
+    /// It is not a column, because scripts take the ID from the end of a row.
+    private var room: String {
+        let known: [String] = present.sorted { $0.name < $1.name }.compactMap { member in
+            member.freeBytes.map { "\(member.name) \(Quantity.bytes(UInt64(clamping: $0)))" }
+        }
+        return known.isEmpty ? "" : "free on disk: \(known.joined(separator: ", "))\n"
     }
 
     private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }
