@@ -141,6 +141,11 @@ struct Harness {
         configuration.preallocationByteCount = 4 << 10
         configuration.reservedByteCount = 0
         configuration.seed = seed
+        // Most seeds from 2 on reach the limits of a large store.
+        if seed > 1, seed != 4 {
+            (configuration.indexedDropCount, configuration.openSegmentLimit) = (Int(seed % 3), 4)
+            if seed % 2 == 0 { configuration.closingCheckpointByteCounts = 0...0 }
+        }
         return configuration
     }
 

@@ -22,6 +22,23 @@ struct LogEngineModelTests {
         #expect(!harness.engine.recovery.isDamaged)
     }
 
+    /// Only the log has to keep a delete. Some keys stay, so that old segments do.
+    @Test(arguments: 2...13 as ClosedRange<UInt64>)
+    func `a dropped key stays away without the checkpoint, whatever has happened since`(seed: UInt64) throws {
+        var harness = try Harness(seed: seed)
+        for round in 1...240 {
+            harness.step()
+            if round % 7 == 0 { try harness.kill() }
+            if round % 17 == 0 { try harness.crash() }
+            guard round % 20 == 0 else { continue }
+            try harness.close()
+            let copy = harness.disk.image()
+            for name in try copy.list("node") where name.hasPrefix("index-") { try copy.unlink("node/" + name) }
+            let replayed = try LogEngine(copy, directory: "node", configuration: Harness.configuration(seed))
+            #expect(try contents(of: replayed) == harness.states.last, harness.comment)
+        }
+    }
+
     @Test(
         "after a power failure, synced batches are there, and buffered ones completely or not at all",
         arguments: 1...4 as ClosedRange<UInt64>)

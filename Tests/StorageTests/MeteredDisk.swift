@@ -16,7 +16,10 @@ final class MeteredDisk: FileSystem {
 
         init(_ file: any StorageFile, path: String, disk: MeteredDisk) {
             (self.file, self.path, self.disk) = (file, path, disk)
+            disk.files.withLock { $0 = ($0.open + 1, max($0.most, $0.open + 1)) }
         }
+
+        deinit { disk.files.withLock { $0.open -= 1 } }
 
         func read(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer {
             disk.log.withLock { $0.append(Read(path: path, byteCount: byteCount)) }
@@ -34,19 +37,27 @@ final class MeteredDisk: FileSystem {
         }
 
         func byteCount() throws(StorageFailure) -> Int { try file.byteCount() }
-        func write(_ pieces: [ByteBuffer], at offset: Int) throws(StorageFailure) { try file.write(pieces, at: offset) }
+        func write(_ pieces: [ByteBuffer], at offset: Int) throws(StorageFailure) {
+            disk.written.withLock { $0 += pieces.reduce(0) { $0 + $1.readableBytes } }
+            try file.write(pieces, at: offset)
+        }
+
         func dataSync() throws(StorageFailure) { try file.dataSync() }
     }
 
     private let disk: any FileSystem
     private let log = Mutex<[Read]>([])
     private let zeros: Mutex<Int> = Mutex(0)
+    private let written: Mutex<Int> = Mutex(0)
+    private let files: Mutex<(open: Int, most: Int)> = Mutex((0, 0))
 
     init(_ disk: any FileSystem) {
         self.disk = disk
     }
 
     var zeroCount: Int { zeros.withLock { $0 } }
+    var writtenBytes: Int { written.withLock { $0 } }
+    var mostOpenFiles: Int { files.withLock { $0.most } }
 
     /// Returns the reads that `body` causes.
     func reads(during body: () throws -> Void) rethrows -> [Read] {

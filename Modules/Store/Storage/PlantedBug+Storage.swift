@@ -22,6 +22,12 @@ extension PlantedBug {
     package static var failedSyncIsRetried: PlantedBug { PlantedBug() }
     /// A checkpoint claims to include what was written between its steps, so that a start does not read that.
     package static var checkpointCoversLaterWrites: PlantedBug { PlantedBug() }
+    /// Compaction deletes a segment without copying the drops that are not in the index.
+    package static var unindexedDropIsNotCopied: PlantedBug { PlantedBug() }
+    /// A checkpoint leaves out the drops that are not in the index.
+    package static var checkpointForgetsDrops: PlantedBug { PlantedBug() }
+    /// A start forgets a drop behind a newer record, which does not know the segments that the drop waits for.
+    package static var replacedDropIsForgotten: PlantedBug { PlantedBug() }
     /// Data from the disk is served without verifying its checksum.
     package static var valueIsNotChecked: PlantedBug { PlantedBug() }
     /// A hint that is added while an earlier one for the same key is being delivered is dropped together with it (this

@@ -36,6 +36,7 @@ public struct StoreMaintenance {
         keepers = GroupKeepers(of: store)
         self.policy = policy
         self.policy.begin(at: now)
+        self.policy.copied((engine as? LogEngine)?.bytesAfterCheckpoint ?? 0)
         checksAt = now.advanced(by: policy.checkInterval)
         syncsAt = now.advanced(by: policy.syncInterval ?? .zero)
     }
@@ -125,10 +126,10 @@ public struct StoreMaintenance {
             try? store.probe()
         }
         store.checkFreeSpace()
-        if !hasWrittenSinceCheck, store.failing == nil { engine.noteIdle() }
-        hasWrittenSinceCheck = false
+        let isIdle = !exchange(&hasWrittenSinceCheck, with: false)
+        if isIdle, store.failing == nil { engine.noteIdle() }
         reportState(into: &observations)
-        checkpointIfDue(isIdle: true, at: now, into: &observations)
+        checkpointIfDue(isIdle: isIdle, at: now, into: &observations)
         reportDamage(into: &observations)
     }
 
@@ -136,8 +137,11 @@ public struct StoreMaintenance {
         isIdle: Bool, at now: Instant, into observations: inout Effects<StoreObservation>
     ) {
         if operationsSinceCheckpointStep == nil {
+            let records =
+                engine.usage(of: .objects, tokens: 0...UInt64.max).records
+                + engine.usage(of: .hints, tokens: 0...UInt64.max).records
             guard failing == nil || failing == .outOfMemory,
-                policy.isCheckpointDue(records: engine.statistics.records, isIdle: isIdle, at: now)
+                policy.isCheckpointDue(records: records, isIdle: isIdle, at: now)
             else { return }
             policy.checkpointed(at: now)
         }

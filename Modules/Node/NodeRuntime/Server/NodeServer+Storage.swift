@@ -18,6 +18,7 @@ extension NodeServer {
         // Clients do not know the seed, so they cannot store a value that could be mistaken for a record.
         engineConfiguration.seed = generator.next()
         engineConfiguration.reservedByteCount = configuration.diskReserve
+        engineConfiguration.openSegmentLimit = DescriptorLimit.current / 8
         engineConfiguration.earlierState = { ObjectStore.earlierState(of: $1, in: $0) }
         engineConfiguration.shrink = { ObjectStore.shrunk($1, in: $0, endedBy: $2) }
         let began = Clock.now()

@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 import Synchronization
 
@@ -18,6 +19,7 @@ struct CheckpointDraft: Sendable {
     private var spaces = Space.allCases[...]
     /// The content of the last block: the expiry times of each segment's values.
     private var ends = ByteBuffer()
+    private var drops: ByteBuffer = ByteBuffer()
     private var blockCount = 0
     private var byteCount = 0
     private var syncedByteCount = 0
@@ -32,6 +34,9 @@ struct CheckpointDraft: Sendable {
             for step in segment.ends.steps {
                 ends.writeMultipleIntegers(segment.number, step.end, UInt64(step.byteCount))
             }
+            for span in segment.unindexed.spans where !PlantedBug.checkpointForgetsDrops.isPlanted {
+                drops.writeMultipleIntegers(segment.number, span.oldest, span.written, UInt64(span.byteCount))
+            }
         }
     }
 
@@ -40,7 +45,11 @@ struct CheckpointDraft: Sendable {
 
     /// Writes about `budget` bytes, and at least 64 entries. Returns whether the file is complete and synced.
     mutating func write(budget: Int, from catalog: borrowing Mutex<Catalog>) throws(StorageFailure) -> Bool {
-        if byteCount == 0 { try append(CheckpointFormat.header(number: checkpoint.number, count: entryCount)) }
+        if byteCount == 0 {
+            let version =
+                drops.readableBytes > 0 ? CheckpointFormat.versionWithUnindexedDrops : CheckpointFormat.version
+            try append(CheckpointFormat.header(number: checkpoint.number, count: entryCount, version: version))
+        }
         var left = max(budget, 1)
         while left > 0, let space = spaces.first {
             let limit = min(max(left / CheckpointFormat.entryByteCount + 1, 64), CheckpointFormat.blockEntryLimit)
@@ -54,6 +63,8 @@ struct CheckpointDraft: Sendable {
         if isComplete {
             let count = ends.readableBytes / CheckpointFormat.endByteCount
             try appendBlock(ends, count: count, space: CheckpointFormat.endsBlock)
+            let spanCount = drops.readableBytes / CheckpointFormat.spanByteCount
+            if spanCount > 0 { try appendBlock(drops, count: spanCount, space: CheckpointFormat.dropsBlock) }
         }
         if isComplete || byteCount - syncedByteCount >= Self.syncByteCount {
             try file.dataSync()

@@ -6,6 +6,10 @@ enum CheckpointFormat {
     static let magic: UInt64 = 0x746f_7969_6e64_6578  // "toyindex"
     /// Version 1 did not have the states of values.
     static let version: UInt32 = 2
+    /// It ends with a block for the drops that are not in the index.
+    static let versionWithUnindexedDrops: UInt32 = 3
+    static let dropsBlock: UInt8 = 0xfe
+    static let spanByteCount: Int = 20
     static let headerByteCount = 32
     static let blockHeaderByteCount = 16
     static let entryByteCount = 8 + Slot.encodedByteCount
@@ -16,7 +20,7 @@ enum CheckpointFormat {
     /// The maximum number of entries in a block: 64 KiB.
     static let blockEntryLimit = 1820
 
-    static func header(number: UInt32, count: Int) -> ByteBuffer {
+    static func header(number: UInt32, count: Int, version: UInt32 = version) -> ByteBuffer {
         var bytes = ByteBuffer()
         bytes.writeMultipleIntegers(magic, version, number, UInt64(count))
         bytes.writeInteger(Checksum.of(bytes, seed: 0))
@@ -35,7 +39,7 @@ enum CheckpointFormat {
         guard
             let checked = bytes.getSlice(at: bytes.readerIndex, length: headerByteCount - 8),
             let fields = bytes.readMultipleIntegers(as: (UInt64, UInt32, UInt32, UInt64, UInt64).self),
-            fields.0 == magic, (1...version).contains(fields.1), fields.2 == number,
+            fields.0 == magic, (1...versionWithUnindexedDrops).contains(fields.1), fields.2 == number,
             fields.4 == Checksum.of(checked, seed: 0), let count = Int(exactly: fields.3)
         else { return nil }
         return (fields.1, count)

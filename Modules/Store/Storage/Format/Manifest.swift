@@ -7,6 +7,8 @@ struct Manifest: Equatable, Sendable {
     static let magic: UInt64 = 0x746f_796d_616e_6966  // "toymanif"
     /// Version 1 had no records with a ``ValueState``.
     static let version: UInt32 = 2
+    /// Release 0.6 would let a newer record take the place of an unindexed drop, and so must not open such a store.
+    static let versionWithUnindexedDrops: UInt32 = 3
     static let segmentLimit = 1 << 20
     /// Twice the size of the largest segment.
     static let offsetLimit: UInt64 = 1 << 31
@@ -32,6 +34,7 @@ struct Manifest: Equatable, Sendable {
     }
 
     var isClean = false
+    var hasUnindexedDrops: Bool = false
     var nextSegment: UInt32 = 1
     /// A limit: all sequence numbers in use when the manifest was written are lower.
     var nextSequence: UInt64 = 1
@@ -50,7 +53,8 @@ struct Manifest: Equatable, Sendable {
         let unsynced = segments.filter { $0.unsynced != nil }
         let flags =
             (isClean ? 1 : 0) | (lossSequence > 0 ? 2 : 0) | (damaged.isEmpty ? 0 : 4) | (unsynced.isEmpty ? 0 : 8)
-        bytes.writeMultipleIntegers(Self.magic, Self.version, UInt32(flags))
+        bytes.writeMultipleIntegers(
+            Self.magic, hasUnindexedDrops ? Self.versionWithUnindexedDrops : Self.version, UInt32(flags))
         bytes.writeMultipleIntegers(nextSegment, nextSequence, nextCheckpoint)
         bytes.writeMultipleIntegers(checkpoint?.number ?? 0, checkpoint?.segment ?? 0, checkpoint?.offset ?? 0)
         bytes.writeInteger(UInt32(truncatingIfNeeded: segments.count))
@@ -81,9 +85,9 @@ struct Manifest: Equatable, Sendable {
         guard try buffer.decodeInteger(as: UInt64.self, "manifest magic") == Self.magic else {
             throw .invalid("manifest magic")
         }
-        guard (1...Self.version).contains(try buffer.decodeInteger("manifest version")) else {
-            throw .invalid(Self.versionField)
-        }
+        let version: UInt32 = try buffer.decodeInteger("manifest version")
+        guard (1...Self.versionWithUnindexedDrops).contains(version) else { throw .invalid(Self.versionField) }
+        hasUnindexedDrops = version == Self.versionWithUnindexedDrops
         let flags: UInt32 = try buffer.decodeInteger("manifest flags")
         guard flags <= 15 else { throw .invalid("manifest flags") }
         isClean = flags & 1 != 0

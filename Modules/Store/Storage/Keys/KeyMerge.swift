@@ -1,7 +1,7 @@
 import StateMachines
 
 /// Reads the keys of a range from several tables, in one order, and each of them once.
-struct KeyMerge {
+struct KeyMerge: Sendable {
     /// A position in one table.
     private struct Reader {
         let table: KeyTable

@@ -26,6 +26,8 @@ final class KeyTable: Sendable {
         var lastKey: ByteBuffer = ByteBuffer()
         /// The highest sequence number of the records that had these keys.
         var newestSequence: UInt64 = 0
+        /// For a ``MergedTable``, the seeds that the tables of its segments have.
+        var sources: [UInt64] = []
     }
 
     enum Place: Sendable {
@@ -35,6 +37,7 @@ final class KeyTable: Sendable {
     }
 
     static let magic: UInt64 = 0x746f_796b_6579_7331  // "toykeys1"
+    static let mergedMagic: UInt64 = 0x746f_796b_6579_7332  // "toykeys2"
     private static let trailerByteCount: Int = 12
 
     let directory: Directory
@@ -113,7 +116,9 @@ extension KeyTable.Directory {
     /// Writes what follows the blocks in a file.
     func encode(seed: UInt64) -> ByteBuffer {
         var bytes: ByteBuffer = ByteBuffer()
-        bytes.writeMultipleIntegers(KeyTable.magic, newestSequence)
+        bytes.writeMultipleIntegers(sources.isEmpty ? KeyTable.magic : KeyTable.mergedMagic, newestSequence)
+        if !sources.isEmpty { bytes.writeVarint(UInt64(sources.count)) }
+        for source in sources { bytes.writeInteger(source) }
         bytes.writePrefixed(lastKey)
         for fence in fences {
             bytes.writePrefixed(fence.bound)
@@ -125,8 +130,14 @@ extension KeyTable.Directory {
     }
 
     fileprivate init(decoding bytes: inout ByteBuffer) throws(DecodingFailure) {
-        guard try bytes.decodeInteger(as: UInt64.self, "magic") == KeyTable.magic else { throw .invalid("magic") }
+        let magic: UInt64 = try bytes.decodeInteger("magic")
+        guard magic == KeyTable.magic || magic == KeyTable.mergedMagic else { throw .invalid("magic") }
         newestSequence = try bytes.decodeInteger("sequence number")
+        if magic == KeyTable.mergedMagic {
+            for _ in 0..<(try bytes.decodeCount(limit: Manifest.segmentLimit, "sources")) {
+                sources.append(try bytes.decodeInteger("source"))
+            }
+        }
         lastKey = try bytes.decodePrefixed(limit: WriteBatch.keyByteLimit, "last key")
         while bytes.readableBytes > 0 {
             let bound: ByteBuffer = try bytes.decodePrefixed(limit: WriteBatch.keyByteLimit, "bound")

@@ -49,8 +49,8 @@ struct KeyTableBuilder: Sendable {
         return KeyTable(directory, at: .memory(blocks), seed: 0)
     }
 
-    /// Returns the blocks and their directory.
-    consuming func finish(seed: UInt64) -> (blocks: ByteBuffer, directory: KeyTable.Directory) {
+    /// Returns the blocks and their directory, for a place in a file.
+    consuming func finish(seed: UInt64, at offset: Int = 0) -> (blocks: ByteBuffer, directory: KeyTable.Directory) {
         var items: [Item] = exchange(&self.items, with: [])
         var directory: KeyTable.Directory = KeyTable.Directory(newestSequence: newestSequence)
         var blocks: ByteBuffer = ByteBuffer(capacity: arena.count + arena.count / 128 + 4 * items.count + 16)
@@ -61,15 +61,17 @@ struct KeyTableBuilder: Sendable {
             var previous: Item?
             while let first = rest.first {
                 let bound: Slice<UnsafeRawBufferPointer> = Self.bound(before: first, after: previous, in: arena)
-                let start: Int = blocks.writerIndex
+                let start: Int = offset + blocks.writerIndex
                 // So that a fence takes about a byte for each key, and so does its bound.
                 let least: Int = max(bound.count, 64)
-                let count: Int = Self.writeBlock(of: rest, atLeast: least, in: arena, seed: seed, to: &blocks)
+                let blockSeed: UInt64 = RecordHead.seed(nonce: seed, offset: start)
+                let count: Int = Self.writeBlock(of: rest, atLeast: least, in: arena, seed: blockSeed, to: &blocks)
                 previous = rest[rest.startIndex + count - 1]
                 rest = rest.dropFirst(count)
                 directory.fences.append(
                     KeyTable.Fence(
-                        bound: ByteBuffer(bytes: bound), offsets: start..<blocks.writerIndex, total: rest.startIndex))
+                        bound: ByteBuffer(bytes: bound), offsets: start..<offset + blocks.writerIndex,
+                        total: rest.startIndex))
             }
             if let previous { directory.lastKey = ByteBuffer(bytes: arena[previous.keyOffsets]) }
         }
@@ -95,7 +97,6 @@ struct KeyTableBuilder: Sendable {
             guard length < blockByteCount || count < least && length < blockByteLimit else { break }
             (count, length) = (count + 1, length + 8 + Int(item.keyCount))
         }
-        let seed: UInt64 = RecordHead.seed(nonce: seed, offset: blocks.writerIndex)
         blocks.writeFields(byteLimit: length + 4 * count + 12) { writer in
             let start: Int = writer.byteCount
             for item in items.prefix(count) {

@@ -22,7 +22,7 @@ extension ObjectReader {
     /// Returns the first keys of a range whose tokens are wanted: `limit` of them, and the deleted ones in between.
     /// It leaves out the closed keys.
     ///
-    /// It reads no record, and takes O(segments + keys). Throws ``StorageFailure/busy`` while many tables are missing.
+    /// It reads no record, and takes O(log segments + keys). Throws ``StorageFailure/busy`` while many tables are missing.
     package func keys(
         in range: KeyRange, isReversed: Bool, limit: Int, where isWanted: (_ token: UInt64) -> Bool
     ) throws(StorageFailure) -> OrderedKeys {
@@ -95,9 +95,11 @@ extension ObjectReader {
     package func key(of entry: IndexEntry) -> ByteBuffer? { (engine as? LogEngine)?.start(of: entry)?.key }
 
     /// Stores the key tables that are missing, until about `byteLimit` bytes of the log are read. Waits for the disk.
-    /// A table that cannot be stored now is tried again at the next call.
+    /// A table that cannot be stored now is tried again at the next call. It also merges an eighth as many bytes.
     package func buildKeyTables(byteLimit: Int) {
         guard let log = engine as? LogEngine else { return }
         log.tables.withLock { try? $0.build(in: log, byteLimit: byteLimit) }
+        var left: Int = byteLimit / 8
+        while left > 0, let byteCount = log.tables.withLock({ $0.mergeStep(in: log) }) { left -= max(byteCount, 1) }
     }
 }

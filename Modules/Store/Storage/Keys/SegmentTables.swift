@@ -1,7 +1,7 @@
 import StateMachines
 import Synchronization
 
-/// The key tables of a log: a file for each sealed segment, and runs in memory for the last one.
+/// The key tables of a log: a file for each sealed segment or for a range of them, and runs in memory for the last one.
 ///
 /// Readers build what is missing. The writer never uses this, so a write does not wait for a table.
 struct SegmentTables: Sendable {
@@ -23,6 +23,8 @@ struct SegmentTables: Sendable {
     private var parts: [UInt32: Part] = [:]
     /// The segments that have a file, once the directory was listed.
     private var files: Set<UInt32>?
+    private var merged: MergedTables = MergedTables()
+    private var merge: TableMerge?
     private var bytesRead: Int = 0
     private var skippedBuilds: Int = 0
     var isClosed: Bool = false
@@ -34,10 +36,21 @@ struct SegmentTables: Sendable {
     /// Throws ``StorageFailure/busy`` if too many have yet to be built.
     mutating func all(of engine: LogEngine) throws(StorageFailure) -> KeyTableSet {
         try begin(in: engine)
+        return try tables(of: 0...UInt32.max, in: engine)
+    }
+
+    private mutating func tables(of numbers: ClosedRange<UInt32>, in engine: LogEngine) throws(StorageFailure)
+        -> KeyTableSet
+    {
         var all: KeyTableSet = KeyTableSet()
-        var number: UInt32 = 0
+        var number: UInt32 = numbers.lowerBound
         // One at a time, because compaction moves records to later segments meanwhile.
-        while let (segment, isLast) = engine.segment(from: number) {
+        while let (segment, isLast) = engine.segment(from: number), numbers.contains(segment.number) {
+            if let (table, last) = merged.table(around: segment.number, in: engine) {
+                all.tables.append(table)
+                number = last + 1
+                continue
+            }
             let part: Part = isLast ? try extend(segment, in: engine) : try load(segment, in: engine)
             all.tables += part.stored.map { [$0] } ?? part.runs.tables
             all.unknown += part.unknown ?? []
@@ -46,13 +59,35 @@ struct SegmentTables: Sendable {
         return all
     }
 
+    /// Takes a step of a merge, if one is due. Returns the bytes that it has read, or `nil` if there is nothing to do.
+    mutating func mergeStep(in engine: LogEngine) -> Int? {
+        guard !isClosed, files != nil, skippedBuilds == 0 else { return nil }
+        do throws(StorageFailure) {
+            if merge == nil {
+                guard let range = engine.catalog.withLock({ [merged] in merged.dueRange(in: $0) }) else { return nil }
+                let inputs: KeyTableSet = try tables(of: range, in: engine)
+                guard inputs.unknown.isEmpty else { throw .damaged }
+                merge = try TableMerge(inputs.tables, of: range, in: engine)
+            }
+            if let byteCount = try merge?.step(in: engine) { return byteCount }
+            if let result = merge.take()?.result { merged.add(result, in: engine) }
+            try begin(in: engine)
+            return 0
+        } catch {
+            for table in merge.take()?.inputs ?? [] where table.hasFailed { discard(table, of: engine) }
+            try? engine.fileSystem.unlink(engine.path(TableMerge.fileName))
+            if error != .busy { skippedBuilds = Self.buildsAfterFailure }
+            return nil
+        }
+    }
+
     /// Writes missing files until about `byteLimit` bytes of the log are read, and removes those of deleted segments.
     mutating func build(in engine: LogEngine, byteLimit: Int) throws(StorageFailure) {
         try begin(in: engine)
         guard skippedBuilds == 0 else { return skippedBuilds -= 1 }
         var number: UInt32 = 0
         while bytesRead < byteLimit, case (let segment, false)? = engine.segment(from: number) {
-            number = segment.number + 1
+            number = (merged.range(around: segment.number)?.upperBound ?? segment.number) + 1
             guard awaitsBuild(segment) else { continue }
             guard engine.hasRoomForTable(of: segment.end) else { return }
             // Set first, because the attempt may throw.
@@ -67,8 +102,10 @@ struct SegmentTables: Sendable {
     /// Returns whether ``build(in:byteLimit:)`` has little left to do.
     mutating func areNearlyBuilt(in engine: LogEngine) -> Bool {
         guard (try? begin(in: engine)) != nil else { return false }
-        let missing: Int = engine.catalog.withLock { catalog in
-            catalog.segments.dropLast().reduce(0) { $0 + (awaitsBuild($1) ? $1.end : 0) }
+        var (missing, number): (Int, UInt32) = (0, 0)
+        while missing <= optionalByteLimit, case (let segment, false)? = engine.segment(from: number) {
+            number = (merged.range(around: segment.number)?.upperBound ?? segment.number) + 1
+            if awaitsBuild(segment) { missing += segment.end }
         }
         return missing <= optionalByteLimit
     }
@@ -78,22 +115,34 @@ struct SegmentTables: Sendable {
     private func awaitsBuild(_ segment: SegmentState) -> Bool {
         files?.contains(segment.number) == false && parts[segment.number]?.unknown == nil
             && segment.condition == .sound && segment.liveBytes >= segment.end / 4
+            && merged.range(around: segment.number) == nil
     }
 
     /// Removes the file of a table that cannot be read, so that it is built again.
     mutating func discard(_ table: KeyTable, of engine: LogEngine) {
         if let number = parts.first(where: { $0.value.stored === table })?.key { remove(number, from: engine) }
+        merged.remove(from: engine) { $0.table === table }
     }
 
     private mutating func begin(in engine: LogEngine) throws(StorageFailure) {
         guard !isClosed else { throw .closed }
         bytesRead = 0
         if files == nil {
-            files = Set(try engine.fileSystem.list(engine.directory).compactMap(FileName.keyTableNumber))
+            let names: [String] = try engine.fileSystem.list(engine.directory)
+            files = Set(names.compactMap(FileName.keyTableNumber))
+            merged = MergedTables(among: names, in: engine)
         }
-        let known: [UInt32] = Array(files ?? []) + parts.keys
-        let gone: [UInt32] = engine.catalog.withLock { catalog in known.filter { catalog.index(of: $0) == nil } }
+        // A merge goes on reading the tables of deleted segments.
+        let inUse: ClosedRange<UInt32>? = merge?.result.segments
+        let known: [UInt32] = (Array(files ?? []) + parts.keys).filter { inUse?.contains($0) != true }
+        let gone: [UInt32] = engine.catalog.withLock { [merged] catalog in
+            known.filter { catalog.index(of: $0) == nil || merged.range(around: $0) != nil }
+        }
         for number in gone.sorted() { remove(number, from: engine) }
+        merged.remove(from: engine) { table in
+            inUse?.overlaps(table.segments) != true
+                && engine.catalog.withLock { $0.indices(of: table.segments).isEmpty }
+        }
     }
 
     private mutating func remove(_ number: UInt32, from engine: LogEngine) {
@@ -118,8 +167,7 @@ struct SegmentTables: Sendable {
         if let part = parts[segment.number], part.end == segment.end, part.stored != nil || part.unknown != nil {
             return part
         }
-        // A start may find a segment longer than the one before did.
-        let seed: UInt64 = RecordHead.seed(nonce: ~segment.nonce, offset: segment.end)
+        let seed: UInt64 = segment.tableSeed
         let path: String = engine.path(FileName.keyTable(segment.number))
         var part: Part = Part(end: segment.end)
         if files?.contains(segment.number) == true {

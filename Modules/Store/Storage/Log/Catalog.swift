@@ -4,7 +4,7 @@ import StateMachines
 struct SegmentState: Sendable {
     let number: UInt32
     let nonce: UInt64
-    let file: any StorageFile
+    var file: any StorageFile
     /// The offset up to which the segment is written.
     var end: Int
     /// The offset from which on batches may not be on disk, or `nil` if all are.
@@ -15,6 +15,8 @@ struct SegmentState: Sendable {
     var endingBytes = 0
     /// When these values expire.
     var ends = EndingBytes()
+    /// They count as live bytes.
+    var unindexed: UnindexedDrops = UnindexedDrops()
     /// The headers of the batches that compaction has written since the start. Another copy would have them again.
     var copiedHeaderBytes: Int = 0
     var condition = SegmentCondition.sound
@@ -29,6 +31,8 @@ struct SegmentState: Sendable {
 
     /// Whether compaction should save its intact records before anything else.
     var needsRescue: Bool { condition.isDamaged || hasFailedReads || !twins.isEmpty }
+
+    var isTroubled: Bool { needsRescue || condition != .sound }
 
     /// Returns the entry of the manifest. If the segment is being written, `durable` is how far it is on disk, so that
     /// a start does not take damage before that offset for a torn write.
@@ -54,6 +58,12 @@ struct Catalog: ~Copyable {
     private var indexes = SpaceIndexes()
     /// Sorted by number.
     var segments: [SegmentState]
+    /// The sums over all segments.
+    private(set) var totals: (logBytes: Int, liveBytes: Int, endingBytes: Int, unindexedBytes: Int) = (0, 0, 0, 0)
+    /// The numbers of the segments that have had damage or failed reads, in their order.
+    private(set) var troubled: [UInt32] = []
+    /// How often the live bytes of a segment have changed.
+    private(set) var changeCount: Int = 0
     /// The time up to which values have expired, in seconds since 1970, from the last call of compaction.
     var endedBy: UInt32 = 0
     /// How many values were shrunk since the start.
@@ -85,6 +95,20 @@ struct Catalog: ~Copyable {
         var count = 0
         indexes.forEach { count += $0.usage.records + $0.dropCount }
         return count
+    }
+
+    /// The number of records with a value in all spaces.
+    var recordCount: Int {
+        var count = 0
+        indexes.forEach { count += $0.usage.records }
+        return count
+    }
+
+    /// Returns whether the index takes a further drop, if it may have this many in any case. The recovery from damage
+    /// needs all of them.
+    func hasRoomForDrop(limit: Int) -> Bool {
+        let records = recordCount
+        return entryCount - records < max(limit, records / 128) || !isSound
     }
 
     /// Passes every slot of a token to `body`, in the order of their sequence numbers.
@@ -131,11 +155,85 @@ struct Catalog: ~Copyable {
     }
 
     /// The oldest segment that may hold records that recovery did not see.
-    var oldestDamaged: UInt32? { segments.first { $0.condition.isDamaged }?.number }
+    var oldestDamaged: UInt32? { firstTroubled { $0.condition.isDamaged }?.number }
 
     /// Whether compaction has yet to save the intact records of a segment.
     var awaitsRescue: Bool {
-        segments.contains { $0.needsRescue && !$0.condition.keepsDamage && !$0.condition.awaitsStart }
+        firstTroubled { $0.needsRescue && !$0.condition.keepsDamage && !$0.condition.awaitsStart } != nil
+    }
+
+    /// Whether the index certainly has what the next start will find.
+    var isSound: Bool { troubled.isEmpty && !needsReplay }
+
+    func firstTroubled(where isWanted: (SegmentState) -> Bool) -> SegmentState? {
+        for number in troubled {
+            if let index = index(of: number), isWanted(segments[index]) { return segments[index] }
+        }
+        return nil
+    }
+
+    /// Notes that a segment has got damage or a failed read.
+    mutating func noteTrouble(in number: UInt32) {
+        let place = troubled.indices.partitionPoint { troubled[$0] >= number }
+        if place == troubled.count || troubled[place] != number { troubled.insert(number, at: place) }
+    }
+
+    /// Derives the totals and the troubled segments, after a start has filled in the segments.
+    mutating func takeStock() {
+        troubled = segments.filter(\.isTroubled).map(\.number)
+        totals = (0, 0, 0, 0)
+        for segment in segments {
+            totals.logBytes += segment.end
+            totals.liveBytes += segment.liveBytes
+            totals.endingBytes += segment.endingBytes
+            for span in segment.unindexed.spans { totals.unindexedBytes += span.byteCount }
+        }
+    }
+
+    mutating func append(_ segment: SegmentState) {
+        segments.append(segment)
+        totals.logBytes += segment.end
+    }
+
+    mutating func extend(_ number: UInt32, to end: Int) {
+        if let index = index(of: number) { totals.logBytes += end - exchange(&segments[index].end, with: end) }
+    }
+
+    /// Removes a segment without live bytes, and forgets the unindexed drops that have waited only for it. O(segments).
+    mutating func removeSegment(_ number: UInt32) {
+        guard let place = index(of: number) else { return }
+        totals.logBytes -= segments.remove(at: place).end
+        troubled.removeAll { $0 == number }
+        guard totals.unindexedBytes > 0 else { return }
+        for index in place..<segments.count
+        where segments[index].unindexed.spans.contains(where: { $0.oldest <= number }) {
+            forgetUnneededDrops(at: index)
+        }
+    }
+
+    /// Counts a drop as live in its segment, without an entry in the index.
+    mutating func addUnindexed(_ drop: Slot) {
+        guard let index = index(of: drop.segment) else { return }
+        segments[index].unindexed.add(UnindexedDrops.Span(drop))
+        count(drop, sign: 1)
+        totals.unindexedBytes += drop.byteCount
+    }
+
+    /// Forgets the unindexed drops of a segment that hide nothing any more; with `areCopied`, all of them.
+    mutating func forgetUnneededDrops(at index: Int, areCopied: Bool = false) {
+        var drops = segments[index].unindexed
+        let own = segments[index].number
+        let byteCount = drops.remove { areCopied || barrier(oldest: $0.oldest, written: $0.written, own: own) == nil }
+        segments[index].unindexed = drops
+        segments[index].liveBytes -= byteCount
+        totals.liveBytes -= byteCount
+        totals.unindexedBytes -= byteCount
+    }
+
+    /// Returns the first segment for which an unindexed drop of a segment waits.
+    func firstBarrier(of segment: SegmentState) -> UInt32? {
+        segment.unindexed.spans.compactMap { barrier(oldest: $0.oldest, written: $0.written, own: segment.number) }
+            .min()
     }
 
     /// Returns the segment that a drop has to wait for: the first remaining one that may hold a record that it hides.
@@ -210,16 +308,22 @@ struct Catalog: ~Copyable {
     private mutating func count(_ slot: Slot, sign: Int) {
         if let index = index(of: slot.segment) {
             segments[index].liveBytes += sign * slot.byteCount
-            if slot.ends { segments[index].endingBytes += sign * slot.byteCount }
+            totals.liveBytes += sign * slot.byteCount
+            changeCount += 1
+            guard slot.ends else { return }
+            segments[index].endingBytes += sign * slot.byteCount
+            totals.endingBytes += sign * slot.byteCount
         }
     }
 
+    /// O(segments) if values expire, otherwise O(1).
     var statistics: StorageStatistics {
         var statistics = StorageStatistics()
-        indexes.forEach { statistics.records += $0.usage.records }
-        for segment in segments {
-            statistics.liveBytes += segment.liveBytes - segment.endedBytes(by: endedBy)
-            statistics.logBytes += segment.end
+        statistics.records = recordCount
+        statistics.logBytes = totals.logBytes
+        statistics.liveBytes = totals.liveBytes
+        if totals.endingBytes > 0 {
+            for segment in segments { statistics.liveBytes -= segment.endedBytes(by: endedBy) }
         }
         statistics.segments = segments.count
         statistics.shrunkenValues = shrunkenValues

@@ -9,7 +9,8 @@
 /// file.
 ///
 /// The segment that is being written is taken once expired values fill a quarter of a segment, and hardly anything else
-/// in it is live. An idle store takes every segment that is a tenth garbage, this one too.
+/// in it is live. An idle store takes every segment that is a tenth garbage, this one too. So does a store that has
+/// shrunk by a tenth, once.
 ///
 /// Groups rewrite heads and pages in order to shrink, so the reserve fills with garbage that these rules would leave.
 /// Once a quarter of it is used, far less garbage is enough, and the segment that is being written competes too.
@@ -23,6 +24,8 @@ struct CompactionChoice {
     let isShort: Bool
     let isIdle: Bool
     let reserve: SpaceReserve
+    /// The segments before this one are from before the store has last shrunk.
+    var shrunkenBefore: UInt32 = 0
 
     private static let shortSegmentLimit = 16
 
@@ -52,7 +55,9 @@ struct CompactionChoice {
             let isLastResort = isNearlyOut && garbage > min(max(segment.end / 512, 4 << 10), shareOfReserve)
             let isWorthwhile = (garbage * (isShort ? 30 : 10) > segment.end || isLastResort) && needed < free
             // Without a minimum, each pause of a few writes would cost a new segment.
-            if isIdle, isWorthwhile, garbage >= configuration.idleGarbageByteCount { oldest = oldest ?? segment.number }
+            if isIdle || segment.number < shrunkenBefore, isWorthwhile, garbage >= configuration.idleGarbageByteCount {
+                oldest = oldest ?? segment.number
+            }
             if segment.number == active {
                 if ended >= configuration.segmentByteCount / 4, needed <= segment.end / 8 { expired = segment.number }
                 if isLastResort, isWorthwhile, garbage > max(configuration.segmentByteCount / 4, best?.garbage ?? 0) {
@@ -74,5 +79,25 @@ struct CompactionChoice {
         if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
         guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
         return best?.number ?? expired
+    }
+
+    /// Returns the first segment for which drops wait that should go, whatever garbage it has. O(segments).
+    ///
+    /// Unindexed drops should go if they are a large share of the live bytes, or keep a damaged segment.
+    func barrier(in catalog: borrowing Catalog, awaited: ((UInt32) -> Bool)?) -> UInt32? {
+        let (drops, live) = (catalog.totals.unindexedBytes, catalog.totals.liveBytes)
+        let areMany = drops > max(live / 10, configuration.segmentByteCount)
+        guard areMany || awaited != nil || drops > 0 && !catalog.troubled.isEmpty else { return nil }
+        var barriers: Set<UInt32> = []
+        for segment in catalog.segments where areMany || segment.condition.keepsDamage {
+            guard let first = catalog.firstBarrier(of: segment) else { continue }
+            let isDue = isIdle || isShort || first < shrunkenBefore || drops > live / 2 || segment.condition.keepsDamage
+            if isDue { barriers.insert(first) }
+        }
+        return catalog.segments.first { [choices = catalog.choices] segment in
+            (barriers.contains(segment.number) || awaited?(segment.number) == true) && segment.number != active
+                && segment.liveBytes < free && !segment.condition.keepsDamage && !segment.condition.awaitsStart
+                && segment.nextTry <= choices
+        }?.number
     }
 }

@@ -12,10 +12,11 @@ struct LiveRanges: Sendable {
         rest = slots[...]
     }
 
-    /// Returns whether to look for the live records of a segment in an index of this size. A segment with damage is
-    /// read in full.
+    /// Returns whether to look for the live records of a segment in an index of this size. A segment with damage or
+    /// with unindexed drops is read in full.
     static func suits(_ segment: SegmentState, entryCount: Int) -> Bool {
-        segment.liveBytes > 0 && !segment.needsRescue && segment.end - segment.liveBytes >= garbagePerEntry * entryCount
+        segment.liveBytes > 0 && !segment.needsRescue && segment.unindexed.isEmpty
+            && segment.end - segment.liveBytes >= garbagePerEntry * entryCount
     }
 
     /// The offset of the next record, or `nil` after the last.

@@ -19,6 +19,27 @@ extension LogEngine {
         }
     }
 
+    /// The bytes of the log that a start would read now.
+    package var bytesAfterCheckpoint: Int { writer.withLock { bytesAfterCheckpoint($0) } }
+
+    private func bytesAfterCheckpoint(_ writer: Writer) -> Int {
+        let (first, offset) = (writer.checkpoint?.segment ?? 0, Int(writer.checkpoint?.offset ?? 0))
+        return catalog.withLock { catalog in
+            catalog.segments[catalog.lowerBound(of: first)...].reduce(0) {
+                $0 + $1.end - ($1.number == first ? offset : 0)
+            }
+        }
+    }
+
+    /// Returns whether a checkpoint saves the next start more than it costs the stop. A byte of it takes about as long
+    /// to write as one of the log takes to replay.
+    func isCheckpointDueAtStop(_ writer: Writer) -> Bool {
+        let (entries, isSound) = catalog.withLock { ($0.entryCount, $0.isSound) }
+        let limits = configuration.closingCheckpointByteCounts
+        let worth = min(max(bytesAfterCheckpoint(writer), limits.lowerBound), limits.upperBound)
+        return !isSound || CheckpointFormat.byteCount(entries: entries) <= worth
+    }
+
     /// Replaces the checkpoint if the index has lost a tenth of its entries since, to give their space back.
     func shrinkCheckpoint(_ writer: inout Writer) throws(StorageFailure) {
         let gone = writer.checkpointEntryCount - catalog.withLock { $0.entryCount }

@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 import Synchronization
 
@@ -50,13 +51,14 @@ extension LogEngine {
                     return progress
                 }
                 items = intact
+                compaction.hasGap = true
             }
             progress.bytesCopied = try copyLive(items, of: segment, &writer)
         }
         compaction.offset = next
         writer.compaction = compaction
         if next >= segment.end {
-            progress.bytesFreed = try release(segment, &writer)
+            progress.bytesFreed = try release(segment, hasGap: compaction.hasGap, &writer)
             progress.hasMore = chooseSegment(&writer) != nil
         }
         return progress
@@ -67,15 +69,11 @@ extension LogEngine {
         let choice = CompactionChoice(
             configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
             isIdle: writer.isIdle, reserve: reserve)
-        return catalog.withLock { catalog in
-            catalog.choices += 1
-            let chosen: UInt32? = choice.segment(in: catalog)
-            guard chosen == nil, isHastened.load(ordering: .relaxed) else { return chosen }
-            return catalog.segments.first { [choices = catalog.choices] segment in
-                writer.waiting[segment.number] != nil && segment.number != choice.active && segment.liveBytes < free
-                    && !segment.condition.keepsDamage && !segment.condition.awaitsStart && segment.nextTry <= choices
-            }?.number
-        }
+        var planner = writer.planner
+        defer { writer.planner = planner }
+        let awaited: ((UInt32) -> Bool)? =
+            isHastened.load(ordering: .relaxed) ? { [waiting = writer.waiting] in waiting[$0] != nil } : nil
+        return catalog.withLock { planner.segment(by: choice, in: &$0, awaited: awaited) }
     }
 
     private func beginCompaction(of segment: SegmentState) -> Writer.Compaction {
@@ -90,7 +88,9 @@ extension LogEngine {
         of segment: SegmentState, for compaction: inout Writer.Compaction, budget: Int
     ) throws(StorageFailure) -> (items: [SegmentImage.Item], end: Int)? {
         guard let ranges = compaction.ranges?.take(budget: budget) else {
-            return try readChunk(of: segment, from: compaction.offset, budget: budget).map { ($0.items, $0.end) }
+            guard let chunk = try readChunk(of: segment, from: compaction.offset, budget: budget) else { return nil }
+            if chunk.hasGap { compaction.hasGap = true }
+            return (chunk.items, chunk.end)
         }
         for range in ranges.dropFirst() { segment.file.prefetch(range.count, at: range.lowerBound) }
         var items: [SegmentImage.Item] = []
@@ -162,7 +162,9 @@ extension LogEngine {
     func copyLive(
         _ items: [SegmentImage.Item], of segment: SegmentState, _ writer: inout Writer
     ) throws(StorageFailure) -> Int {
-        let (live, shrunken) = shrink(filterLive(items, of: segment))
+        var (live, shrunken) = shrink(filterLive(items, of: segment))
+        let indexedCount = live.count
+        live += unindexedDrops(among: items, of: segment)
         guard !live.isEmpty else { return 0 }
         let byteCount = live.reduce(BatchHeader.byteCount) { $0 + $1.item.head.recordByteCount }
         try makeRoom(for: byteCount, .maintenance, &writer)
@@ -187,7 +189,8 @@ extension LogEngine {
             if let index = catalog.index(of: active.number) {
                 catalog.segments[index].copiedHeaderBytes += BatchHeader.byteCount
             }
-            for record in moved {
+            for drop in moved[indexedCount...] { catalog.addUnindexed(drop.slot) }
+            for record in moved[..<indexedCount] {
                 catalog.move(record.head.token, to: record.slot, in: record.space)
                 // Skip expired values that did not shrink, or they would be copied again and again.
                 if let state = record.head.state, !state.hasEnded(by: catalog.endedBy) {
@@ -243,22 +246,47 @@ extension LogEngine {
         }
     }
 
+    /// Returns the drops that the index does not have here, and that may still hide a record of another segment.
+    private func unindexedDrops(
+        among items: [SegmentImage.Item], of segment: SegmentState
+    ) -> [(item: SegmentImage.Item, slot: Slot)] {
+        guard !segment.unindexed.isEmpty, !PlantedBug.unindexedDropIsNotCopied.isPlanted else { return [] }
+        return catalog.withLock { catalog in
+            var drops: [(item: SegmentImage.Item, slot: Slot)] = []
+            for item in items where item.head.kind == .drop {
+                let head = item.head
+                guard catalog.barrier(oldest: head.oldest, written: head.written, own: segment.number) != nil,
+                    catalog.slot(of: head.token, sequence: head.sequence, in: head.space) == nil
+                else { continue }
+                let slot = Slot(
+                    dropWritten: head.written, oldest: head.oldest, sequence: head.sequence, segment: segment.number,
+                    offset: item.offset, byteCount: head.recordByteCount)
+                drops.append((item, slot))
+            }
+            return drops
+        }
+    }
+
     /// Deletes a segment after its live records have been copied, unless it still has damaged ones. Returns the bytes
     /// freed.
-    private func release(_ segment: SegmentState, _ writer: inout Writer) throws(StorageFailure) -> Int {
+    private func release(_ segment: SegmentState, hasGap: Bool, _ writer: inout Writer) throws(StorageFailure) -> Int {
         // The records that replaced those of this segment must be on disk before it is deleted.
         try syncActive(&writer)
         writer.compaction = nil
-        catalog.withLock { $0.removeTwins(leftIn: segment.number) }
+        catalog.withLock { catalog in
+            catalog.removeTwins(leftIn: segment.number)
+            if !hasGap, let index = catalog.index(of: segment.number) {
+                catalog.forgetUnneededDrops(at: index, areCopied: true)
+            }
+        }
         if keepDamage(in: segment.number) {
             // The next start compacts it first.
             try saveManifest(&writer)
             return 0
         }
         try saveManifest(&writer, omitting: segment.number)
-        catalog.withLock { catalog in
-            if let index = catalog.index(of: segment.number) { catalog.segments.remove(at: index) }
-        }
+        catalog.withLock { $0.removeSegment(segment.number) }
+        (segment.file as? SegmentFiles.Shared)?.pin()
         // If this fails, the next start removes the file.
         try? fileSystem.unlink(path(FileName.segment(segment.number)))
         updateDrops(waitingFor: segment.number, &writer)

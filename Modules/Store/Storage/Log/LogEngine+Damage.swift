@@ -54,6 +54,7 @@ extension LogEngine {
     /// reported any record.
     func closedTokensWithReportedDamage() -> [UInt64] {
         catalog.withLock { catalog in
+            guard !catalog.troubled.isEmpty else { return [] }
             let damaged = Set(
                 catalog.segments.filter { $0.condition.keepsDamage && $0.liveBytes > 0 }.map { $0.number })
             guard !damaged.isEmpty else { return [] }
@@ -122,6 +123,7 @@ extension LogEngine {
             catalog.damage.insert(slot.sequence)
             guard let index = catalog.index(of: slot.segment) else { return }
             catalog.segments[index].condition.noteDamage()
+            catalog.noteTrouble(in: slot.segment)
             // Compaction may leave a segment alone that the disk fails to read, and would not report this record.
             let segment = catalog.segments[index]
             if !segment.condition.keepsDamage, segment.condition.awaitsStart || segment.refusals > 0 {
@@ -136,6 +138,7 @@ extension LogEngine {
         catalog.withLock { catalog in
             guard let index = catalog.index(of: segment), !catalog.segments[index].hasFailedReads else { return }
             catalog.segments[index].hasFailedReads = true
+            catalog.noteTrouble(in: segment)
             catalog.damage.report(SegmentDamage(path: path(FileName.segment(segment)), failure: failure))
         }
     }
@@ -176,6 +179,7 @@ extension LogEngine {
             }
             if !catalog.segments[index].condition.keepsDamage, damage.records > 0 { catalog.damage.report(damage) }
             catalog.segments[index].condition = catalog.segments[index].hasFailedReads ? .givenUp : .kept
+            catalog.noteTrouble(in: number)
             return true
         }
     }

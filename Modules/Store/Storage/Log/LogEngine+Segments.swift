@@ -62,7 +62,11 @@ extension LogEngine {
             try fileSystem.syncDirectory(directory)
             let state = SegmentState(number: number, nonce: nonce, file: file, end: SegmentHeader.byteCount)
             try saveManifest(&writer, adding: state)
-            catalog.withLock { $0.segments.append(state) }
+            // It closes a file, which has to wait for the end of the lock.
+            _ = catalog.withLock { catalog in
+                catalog.append(state)
+                return files.shareFile(of: &catalog.segments, at: catalog.segments.count - 1 - files.keptCount)
+            }
         } catch {
             if !writer.isReadOnly { try? fileSystem.unlink(name) }
             throw error
@@ -136,6 +140,7 @@ extension LogEngine {
         manifest.nextCheckpoint = writer.nextCheckpoint
         manifest.checkpoint = writer.checkpoint
         manifest.lossSequence = writer.lossSequence
+        manifest.hasUnindexedDrops = catalog.withLock { $0.totals.unindexedBytes > 0 }
         let active = segment == nil && !isClean ? writer.active : nil
         manifest.segments = catalog.withLock { catalog in
             catalog.segments.lazy.filter { $0.number != omitted }.map { state in

@@ -18,6 +18,7 @@ extension LogEngine {
             manifest.nextSequence = writer.nextSequence
             manifest.nextCheckpoint = writer.nextCheckpoint
             manifest.lossSequence = writer.lossSequence
+            manifest.hasUnindexedDrops = catalog.withLock { $0.totals.unindexedBytes > 0 }
             manifest.segments = catalog.withLock { catalog in
                 catalog.segments.map { $0.manifestEntry() }
             }

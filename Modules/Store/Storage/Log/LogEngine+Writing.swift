@@ -94,11 +94,7 @@ extension LogEngine {
             try sync(active, upTo: active.end + byteCount, &writer)
         }
         writer.active?.end = active.end + byteCount
-        catalog.withLock { catalog in
-            if let index = catalog.index(of: active.number) {
-                catalog.segments[index].end = active.end + byteCount
-            }
-        }
+        catalog.withLock { $0.extend(active.number, to: active.end + byteCount) }
     }
 
     /// Waits until the active segment is on disk up to `end`, which is the end of the last batch.
@@ -254,6 +250,12 @@ extension LogEngine {
                     let slot = Slot(
                         dropWritten: segment, oldest: oldest, sequence: sequence, segment: segment,
                         offset: offsets[index], byteCount: byteCount)
+                    // Pages are few and large, and compaction finds what is live among them through the index.
+                    let limit = configuration.indexedDropCount * (plans[index].replaced?.isClosed == true ? 32 : 1)
+                    guard catalog.hasRoomForDrop(limit: limit) else {
+                        catalog.addUnindexed(slot)
+                        continue
+                    }
                     catalog.insert(token, slot, in: space)
                     waiting.append((barrier, Writer.DropName(space: space, token: token, sequence: sequence)))
                 }

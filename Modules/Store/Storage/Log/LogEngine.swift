@@ -41,6 +41,14 @@ public final class LogEngine: StorageEngine {
         /// since 1970, is one at which the value had expired. Without this, values never shrink.
         public var shrink: (@Sendable (Space, ByteBuffer, _ endedBy: UInt32) -> ByteBuffer?)?
 
+        /// The number of drops that the index takes in any case. Further ones are only counted, so that a drop frees
+        /// its key's memory at once.
+        package var indexedDropCount: Int = 4096
+        /// The most segments that are open at a time.
+        package var openSegmentLimit: Int = 512
+        /// The size up to which a stop writes a checkpoint in any case, and that beyond which it never does, in bytes.
+        package var closingCheckpointByteCounts: ClosedRange<Int> = 1 << 20...256 << 20
+
         /// Creates the default configuration.
         public init() {}
 
@@ -61,6 +69,7 @@ public final class LogEngine: StorageEngine {
     let directory: String
     let configuration: Configuration
     let reserve: SpaceReserve
+    let files: SegmentFiles
     let catalog: Mutex<Catalog>
     let writer: Mutex<Writer>
     /// It is held during calls to the disk, but never by the writer.
@@ -77,7 +86,7 @@ public final class LogEngine: StorageEngine {
     ///
     /// Damage does not prevent the start: ``recovery`` reports it. Throws ``StorageFailure/locked(_:)`` if the
     /// directory is in use, and ``StorageFailure/unsupported(_:)`` if a later version wrote the store in a new format.
-    /// O(keys) after a clean stop, otherwise O(bytes in the log after the last checkpoint).
+    /// O(keys + bytes in the log after the last checkpoint).
     public init(
         _ fileSystem: any FileSystem, directory: String, configuration: Configuration = Configuration()
     ) throws(StorageFailure) {
@@ -94,6 +103,7 @@ public final class LogEngine: StorageEngine {
         configuration.compactionThreshold = max(configuration.compactionThreshold, 1.05)
         self.configuration = configuration
         var recovery = Recovery(fileSystem, directory: directory, configuration)
+        files = recovery.files
         var writer = try recovery.run()
         writer.lock = lock
         self.recovery = recovery.report
@@ -141,8 +151,8 @@ public final class LogEngine: StorageEngine {
         writer.withLock { $0.hasRefused = true }
     }
 
-    /// Syncs, writes a checkpoint, and marks the stop as clean, unless a batch has failed since the start
-    /// (``StorageEngine/close()``). O(keys).
+    /// Syncs, writes a checkpoint if that pays, and marks the stop as clean, unless a batch has failed since the start
+    /// (``StorageEngine/close()``).
     public func close() throws(StorageFailure) {
         // No table may be written once another process can have the directory.
         tables.withLock { $0.isClosed = true }
@@ -156,13 +166,15 @@ public final class LogEngine: StorageEngine {
                 catalog.withLock { catalog in
                     catalog.isClosed = true
                     catalog.segments = []
+                    catalog.takeStock()
                 }
+                files.closeAll()
             }
             guard !writer.isReadOnly else { return }
             try rewriteUnsyncedTails(&writer)
             try syncActive(&writer)
             do throws(StorageFailure) {
-                try writeCheckpoint(budget: .max, &writer)
+                if isCheckpointDueAtStop(writer) { try writeCheckpoint(budget: .max, &writer) }
             } catch {
                 discardDraft(&writer)
                 // The previous checkpoint and the log after it have the same content. The next start only takes longer.
@@ -203,6 +215,8 @@ struct Writer: Sendable {
         var offset: Int
         /// What is left to read, or `nil` if all batches are read.
         var ranges: LiveRanges?
+        /// Whether a part could not be read, which may have had unindexed drops.
+        var hasGap: Bool = false
     }
 
     /// The offset in a segment from which on batches may not be on disk.
@@ -224,6 +238,7 @@ struct Writer: Sendable {
     /// The drops that wait for a segment to be deleted. Only looked up, never iterated.
     var waiting: [UInt32: [DropName]] = [:]
     var compaction: Compaction?
+    var planner: CompactionPlanner = CompactionPlanner()
     var unsyncedTails: [UnsyncedTail] = []
     /// The value of ``LogEngine/lossSequence`` to store, without losses that another start may turn out to be able to
     /// read.

@@ -17,7 +17,7 @@ extension Recovery {
             let header = try? file.read(CheckpointFormat.headerByteCount, at: 0),
             let contents = CheckpointFormat.contents(of: header, number: checkpoint.number)
         else { return .damaged }
-        guard contents.version == CheckpointFormat.version else { return .outdated }
+        guard contents.version >= CheckpointFormat.version else { return .outdated }
         var remaining = contents.count
         var offset = CheckpointFormat.headerByteCount
         var block = 0
@@ -41,36 +41,65 @@ extension Recovery {
             remaining -= Int(count)
             block += 1
         }
-        return readEnds(in: file, from: offset, number: checkpoint.number, block: block)
-    }
-
-    /// Reads when values expire. Older checkpoints do not have this; then, if there are such values, the log has to be
-    /// read.
-    private mutating func readEnds(
-        in file: any StorageFile, from offset: Int, number: UInt32, block: Int
-    ) -> CheckpointReading {
+        var tail = CheckpointTail(file: file, number: checkpoint.number, offset: offset, block: block)
         guard let byteCount = try? file.byteCount() else { return .damaged }
-        guard byteCount > offset else {
+        let hasDrops = contents.version == CheckpointFormat.versionWithUnindexedDrops
+        // Older checkpoints do not say when values expire. Then, if there are such values, the log has to be read.
+        guard byteCount > offset || hasDrops else {
             return Space.allCases.allSatisfy { catalog[$0].usage.ending == 0 } ? .complete : .outdated
         }
-        guard
-            var fields = try? file.read(CheckpointFormat.blockHeaderByteCount, at: offset),
-            let (count, word, check) = fields.readMultipleIntegers(as: (UInt32, UInt32, UInt64).self),
-            word == UInt32(CheckpointFormat.endsBlock),
-            Int(count) * CheckpointFormat.endByteCount <= byteCount - offset - CheckpointFormat.blockHeaderByteCount,
-            var entries = try? file.read(
-                Int(count) * CheckpointFormat.endByteCount, at: offset + CheckpointFormat.blockHeaderByteCount),
-            CheckpointFormat.check(entries, space: CheckpointFormat.endsBlock, number: number, block: block) == check
-        else { return .damaged }
+        return readEnds(from: &tail) && (!hasDrops || readUnindexedDrops(from: &tail)) ? .complete : .damaged
+    }
+
+    private mutating func readEnds(from tail: inout CheckpointTail) -> Bool {
+        guard var entries = tail.next(CheckpointFormat.endsBlock, entryByteCount: CheckpointFormat.endByteCount) else {
+            return false
+        }
         var steps: [UInt32: [EndingBytes.Step]] = [:]
         while let (segment, end, bytes) = entries.readMultipleIntegers(as: (UInt32, UInt32, UInt64).self) {
             steps[segment, default: []].append(EndingBytes.Step(end: end, byteCount: Int(clamping: bytes)))
         }
         let ends = steps.compactMapValues { EndingBytes($0) }
-        guard ends.count == steps.count else { return .damaged }
+        guard ends.count == steps.count else { return false }
         for index in catalog.segments.indices {
             catalog.segments[index].ends = ends[catalog.segments[index].number] ?? EndingBytes()
         }
-        return .complete
+        return true
+    }
+
+    private mutating func readUnindexedDrops(from tail: inout CheckpointTail) -> Bool {
+        guard var entries = tail.next(CheckpointFormat.dropsBlock, entryByteCount: CheckpointFormat.spanByteCount)
+        else {
+            return false
+        }
+        while let fields = entries.readMultipleIntegers(as: (UInt32, UInt32, UInt32, UInt64).self) {
+            guard fields.3 < Manifest.offsetLimit else { return false }
+            guard let index = catalog.index(of: fields.0) else { continue }
+            let span = UnindexedDrops.Span(oldest: fields.1, written: fields.2, byteCount: Int(fields.3))
+            catalog.segments[index].unindexed.add(span)
+        }
+        return true
+    }
+}
+
+/// Reads the blocks that follow the index in a checkpoint.
+private struct CheckpointTail {
+    let file: any StorageFile
+    let number: UInt32
+    var offset: Int
+    var block: Int
+
+    /// Returns the entries of the next block; `nil` if it is damaged or of another kind.
+    mutating func next(_ kind: UInt8, entryByteCount: Int) -> ByteBuffer? {
+        let start = offset + CheckpointFormat.blockHeaderByteCount
+        guard let end = try? file.byteCount(),
+            var fields = try? file.read(CheckpointFormat.blockHeaderByteCount, at: offset),
+            let (count, word, check) = fields.readMultipleIntegers(as: (UInt32, UInt32, UInt64).self),
+            word == UInt32(kind), Int(count) * entryByteCount <= end - start,
+            let entries = try? file.read(Int(count) * entryByteCount, at: start),
+            CheckpointFormat.check(entries, space: kind, number: number, block: block) == check
+        else { return nil }
+        (offset, block) = (start + entries.readableBytes, block + 1)
+        return entries
     }
 }

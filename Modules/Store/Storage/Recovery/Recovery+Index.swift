@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 
 extension Recovery {
@@ -61,8 +62,9 @@ extension Recovery {
                 if finding == .other || finding == .damaged && isOther(candidate.slot, than: item, among: candidates) {
                     continue
                 }
-                guard candidate.slot.sequence < head.sequence else { return }
+                guard candidate.slot.sequence < head.sequence else { return keep(slot, behind: candidate.slot) }
                 catalog.remove(head.token, sequence: candidate.slot.sequence, in: head.space)
+                keep(candidate.slot, behind: slot)
             }
             catalog.insert(head.token, slot, in: head.space)
         }
@@ -71,6 +73,15 @@ extension Recovery {
             let key = ByteBuffer(bytes: item.key.readableBytesView)
             damagedRecords.append((head.space, head.token, head.sequence, key))
         }
+    }
+
+    /// Keeps a replaced drop if the newer record has not taken over its range, because the drop was not in the index.
+    private mutating func keep(_ older: Slot, behind newer: Slot) {
+        guard older.isDrop, !PlantedBug.replacedDropIsForgotten.isPlanted,
+            let first = catalog.barrier(oldest: older.oldest, written: older.written, own: older.segment),
+            first < newer.oldest
+        else { return }
+        catalog.addUnindexed(older)
     }
 
     /// Returns whether a damaged hint or mark has another key than a record with the same token. Its hash tells that,
@@ -90,6 +101,9 @@ extension Recovery {
     mutating func finalizeIndex(_ writer: inout Writer) {
         var live = [Int](repeating: 0, count: catalog.segments.count)
         var ending = live
+        var room = max(configuration.indexedDropCount, catalog.recordCount / 128)
+        if catalog.needsReplay || catalog.segments.contains(where: \.isTroubled) { room = .max }
+        var unindexed = catalog.segments.map(\.unindexed)
         for space in Space.allCases {
             var stale: [(token: UInt64, sequence: UInt64)] = []
             catalog[space].walk(from: 0, after: nil, through: .max) { token, slot in
@@ -105,6 +119,12 @@ extension Recovery {
                         stale.append((token, slot.sequence))
                         return true
                     }
+                    guard room > 0 else {
+                        unindexed[index].add(UnindexedDrops.Span(slot))
+                        stale.append((token, slot.sequence))
+                        return true
+                    }
+                    room -= 1
                     let name = Writer.DropName(space: space, token: token, sequence: slot.sequence)
                     writer.waiting[barrier, default: []].append(name)
                 }
@@ -117,9 +137,12 @@ extension Recovery {
             }
         }
         for index in catalog.segments.indices {
-            catalog.segments[index].liveBytes = live[index]
+            catalog.segments[index].unindexed = unindexed[index]
+            catalog.segments[index].liveBytes = unindexed[index].spans.reduce(live[index]) { $0 + $1.byteCount }
             catalog.segments[index].endingBytes = ending[index]
+            catalog.forgetUnneededDrops(at: index)
         }
+        catalog.takeStock()
         for record in damagedRecords
         where catalog[record.space].slot(of: record.token, sequence: record.sequence) != nil {
             catalog.corruptRecords += 1

@@ -106,6 +106,9 @@ extension Recovery {
                         end: segment.end == 0 ? byteCount : named, unsynced: segment.unsynced.map(Int.init(clamping:)),
                         condition: isShort || segment.isDamaged ? .damaged : .sound))
                 if segment.isDamaged { report.hasKnownDamage = true }
+                if catalog.segments.count <= manifest.segments.count - files.keptCount {
+                    files.shareFile(of: &catalog.segments, at: catalog.segments.count - 1)
+                }
             } catch .notFound {
                 // Its entries in the checkpoint stay, so that their keys do not look absent.
                 report.segmentsLost += 1

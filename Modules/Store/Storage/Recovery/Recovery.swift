@@ -8,6 +8,7 @@ struct Recovery: ~Copyable {
     let fileSystem: any FileSystem
     let directory: String
     let configuration: LogEngine.Configuration
+    let files: SegmentFiles
     var catalog = Catalog()
     var report = RecoveryReport()
     /// Records with a readable head and a damaged value. They are lost if they turn out to be the newest of their keys.
@@ -24,6 +25,7 @@ struct Recovery: ~Copyable {
     var unsyncedTails: [Writer.UnsyncedTail] = []
 
     init(_ fileSystem: any FileSystem, directory: String, _ configuration: LogEngine.Configuration) {
+        files = SegmentFiles(on: fileSystem, in: directory, limit: configuration.openSegmentLimit)
         self.fileSystem = fileSystem
         self.directory = directory
         self.configuration = configuration
@@ -51,13 +53,15 @@ struct Recovery: ~Copyable {
             } else {
                 // The log has the same content.
                 catalog = Catalog(segments: catalog.segments)
+                for index in catalog.segments.indices { catalog.segments[index].unindexed = UnindexedDrops() }
                 manifest.checkpoint = nil
                 if reading == .damaged { report.wasClean = false }
             }
         }
+        let unsealed = Set(manifest.segments.filter { $0.end == 0 }.map(\.number))
         for index in catalog.segments.indices where catalog.segments[index].number >= begin.segment {
             let state = catalog.segments[index]
-            let isOpen = manifest.segments.contains { $0.number == state.number && $0.end == 0 }
+            let isOpen = unsealed.contains(state.number)
             let start =
                 state.number == begin.segment ? max(begin.offset, SegmentHeader.byteCount) : SegmentHeader.byteCount
             switch state.file {
