@@ -618,6 +618,9 @@ let package = Package(
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
             ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
+        executable(
+            "toystore-store-filler", in: "Benchmarks/StoreFiller",
+            ["Causality", "Hashing", "NodeCore", "PosixDisk", "Ring", "StateMachines", "Storage"]),
     ],
     swiftLanguageModes: [.v6]
 )

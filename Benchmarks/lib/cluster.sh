@@ -3,7 +3,7 @@ export LC_ALL=C
 root=$(cd "$(dirname "$0")/../.." && pwd)
 if [[ -z ${PROGRAMS-} ]]; then
     source "$root/tools/lib/builds.sh"
-    (cd "$root" && build_programs shipped toystore-node toystore toystore-bench) >&2 || exit
+    (cd "$root" && build_programs shipped toystore-node toystore toystore-bench "${further_programs[@]}") >&2 || exit
     PROGRAMS=$root/${built[shipped]}
 fi
 source "$root/Tests/BlackBox/lib/nodes.sh"

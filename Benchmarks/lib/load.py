@@ -21,7 +21,7 @@ PATIENCE = 15
 def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("protocol", choices=PROTOCOLS)
-    parser.add_argument("operation", choices=["put", "get", "increment", "push", "health"])
+    parser.add_argument("operation", choices=["put", "get", "delete", "increment", "push", "health"])
     parser.add_argument("ports", type=int, nargs="+", help="on this machine; the connections take them in turn")
     parser.add_argument("--connections", type=int, default=1)
     parser.add_argument("--depth", type=int, default=1, help="requests in flight on each connection")

@@ -38,7 +38,7 @@ class Protocol:
 
 
 class Redis(Protocol):
-    """The operation may also be push, for which all requests use one list."""
+    """The operation may also be delete, or push, for which all requests use one list."""
 
     def ask(self, number: int, key: bytes) -> None:
         if self.operation == "put":
@@ -48,7 +48,7 @@ class Redis(Protocol):
         elif self.operation == "push":
             self.output += b"*3\r\n$5\r\nRPUSH\r\n$4\r\nlist\r\n$%d\r\n%b\r\n" % (len(self.value), self.value)
         else:
-            name = b"$3\r\nGET" if self.operation == "get" else b"$4\r\nINCR"
+            name = {"get": b"$3\r\nGET", "delete": b"$3\r\nDEL"}.get(self.operation, b"$4\r\nINCR")
             self.output += b"*2\r\n%b\r\n$%d\r\n%b\r\n" % (name, len(key), key)
 
     def outcomes(self) -> Iterator[Outcome]:

@@ -15,6 +15,7 @@ import StateMachines
         subcommands: [
             RunCommand.self, SoakCommand.self, KeptCommand.self, ShrinkCommand.self, ExploreCommand.self,
             ExploreRegistersCommand.self, ReproduceCommand.self, PlantedCommand.self, ScriptsCommand.self,
+            GrowCommand.self,
         ])
 
     static func main() async {

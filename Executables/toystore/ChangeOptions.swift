@@ -19,10 +19,13 @@ struct ChangeOptions: ParsableArguments {
     /// With `guardsRunningMembers`, a person at a terminal is asked anyway before a member that answers is removed.
     @discardableResult
     func run(
-        _ changes: [RequestedChange], commits: Bool, guardsRunningMembers: Bool = false, on console: Console
+        _ changes: [RequestedChange], balancesTables: Bool = false, commits: Bool, guardsRunningMembers: Bool = false,
+        on console: Console
     ) async throws(CommandFailure) -> (changes: [RequestedChange], members: [MemberStatus]) {
         let purpose = commits ? "change the membership" : "plan changes"
-        let request = ByteBuffer(string: PlanRequest(changes: changes).json)
+        var wanted = PlanRequest(changes: changes)
+        if balancesTables { wanted.balanceTables = true }
+        let request = ByteBuffer(string: wanted.json)
         let (planned, status) = try await cluster.withClient(on: console, to: purpose) {
             (client) async throws(ClientFailure) in
             (try await client.plan(request), try await client.statusJSON())

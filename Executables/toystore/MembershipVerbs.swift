@@ -8,6 +8,7 @@ struct Plan: Verb {
         usage: """
             toystore plan [--leave <member>] … [--remove <member>] … [--replace <member>=<new>] … [--weight <member>=<weight>] …
                           [--zone <member>=<zone>] … [--admit <member>] … [--commit] [<options>]
+            toystore plan --balance-tables [--commit] [<options>]
             """,
         discussion: """
             Shows the partitions that move, their size, and how long that takes. On a terminal, asks whether to apply the \
@@ -33,6 +34,8 @@ struct Plan: Verb {
     var zone: [RequestedChange] = []
     @Option(help: ArgumentHelp("A waiting member that gets a share of the data; may be repeated.", valueName: "member"))
     var admit: [String] = []
+    @Flag(help: "Spread tables evenly in a cluster that release 0.6 or an earlier one has created.")
+    var balanceTables: Bool = false
     @Flag(help: "Apply the changes without asking.") var commit = false
 
     @OptionGroup var changing: ChangeOptions
@@ -42,13 +45,15 @@ struct Plan: Verb {
     }
 
     func validate() throws {
-        guard !changes.isEmpty else {
+        // A node of an earlier release would make the other changes, and ignore this one.
+        guard changes.isEmpty || !balanceTables else { throw ValidationError("--balance-tables is a plan of its own.") }
+        guard !changes.isEmpty || balanceTables else {
             throw ValidationError("Give a change: --leave, --remove, --replace, --weight, --zone or --admit.")
         }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        try await changing.run(changes, commits: commit, on: console)
+        try await changing.run(changes, balancesTables: balanceTables, commits: commit, on: console)
     }
 }
 

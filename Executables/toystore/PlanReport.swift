@@ -15,6 +15,7 @@ struct PlanReport {
     /// Returns the changes, what moves, how long that takes, and what can go wrong.
     func text(for screen: Screen) -> String {
         var text = plan.changes.map { "\(sentence($0))\n" }.joined()
+        if plan.balanceTables == true { text += "balance the tables\n" }
         if plan.moves.isEmpty {
             text += "no partitions move\n"
         } else {

@@ -5,6 +5,7 @@ import Ring
 import StateMachines
 import Storage
 import Testing
+import VirtualDisk
 
 @testable import Backup
 
@@ -45,6 +46,30 @@ import Testing
         #expect(isMerged(without: [formerOwners[0]]))
         #expect(!isMerged(without: formerOwners))
         #expect(!isMerged(without: owners.filter { $0.low > 3 }))
+    }
+
+    @Test(arguments: [true, false])
+    func `a command that cannot compute the ring is told to upgrade`(isCurrent: Bool) throws {
+        var membership = Membership()
+        for var member in ring.members {
+            member.softwareVersion = Member.ownSoftwareVersion
+            member.chooseBalancedTables()
+            membership.merge(member)
+        }
+        let balanced = HashRing(membership, configuration: ring.configuration)
+        let batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        var bytes = ByteBuffer()
+        batch.requests(in: isCurrent ? balanced : ring)[0].encode(into: &bytes)
+        var request = try BackupRequest(decoding: &bytes)
+        request.member = NodeID(high: 9, low: 9)
+        let reader = try TestCluster(1).members[0].store.reader
+        let desk = BackupDesk(
+            of: reader, in: "data", on: VirtualFileSystem(), limits: RestoreLimits(valueBytes: 1 << 20))
+        let first = desk.begin(request, at: request.member, in: ring.tokenSpace) { fatalError("not asked for") }
+        guard case .screen(let write) = first, case .admit(let merge) = desk.screen(write),
+            case .respond(let response) = desk.admit(merge, by: balanced)
+        else { throw CancellationError() }
+        #expect(response.problem.hasSuffix(isCurrent ? "that it was sent" : "needs toystore 0.7 or later"))
     }
 
     @Test func `a former owner takes a merge only from a sender that knows its role`() throws {

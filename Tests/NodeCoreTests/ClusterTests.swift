@@ -1,10 +1,13 @@
 import Causality
 import Coordinator
 import Gossip
+import Hashing
 import NodeCore
 import Ring
+import RowGroups
 import StateMachines
 import Storage
+import TableEngine
 import Testing
 import WireFormat
 
@@ -269,6 +272,31 @@ import WireFormat
         try load.expectNothingLost(on: cluster)
         cluster.rest()
         cluster.expectOwnersAlike()
+    }
+
+    @Test func `a cluster balances its tables once an operator has committed that, and goes on doing so`() throws {
+        let cluster = try VirtualCluster.resting(5, seed: 3)
+        let node = try #require(cluster.hosts[1].node)
+        #expect(!node.exchange.membership.balancesTables)
+        let plan = try #require(node.planForTables)
+        try #require(!plan.moves.isEmpty)
+        var load = Workload(clients: 4, seed: 3)
+        load.run(on: cluster, for: .milliseconds(300))
+        _ = cluster.commit(PlanCommit(try PlanToken(text: plan.token.text)), through: 0)
+        load.run(on: cluster, for: .seconds(2))
+        load.finish(on: cluster)
+        cluster.crash(0)
+        try cluster.start(0)
+        cluster.rest()
+        #expect(cluster.hosts.allSatisfy { $0.node?.exchange.membership.balancesTables == true })
+        #expect(node.planForTables?.moves == [])
+        #expect(node.view.ring.members.allSatisfy { $0.supports(.choiceOfBalancedTables) })
+        try load.expectNothingLost(on: cluster)
+    }
+
+    @Test func `the ring knows where the shards of tables are`() {
+        let tokens = (0..<64).map { Token(key: GroupKeys.standard.head(of: TableGroup.shard($0).name)).value }
+        #expect(tokens.map { $0 >> 48 } == ShardPlacement.places.map { $0 >> 48 })
     }
 
     @Test func `a node whose weight is too low for any partition is up, and serves requests`() throws {

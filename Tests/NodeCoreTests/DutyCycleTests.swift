@@ -24,6 +24,16 @@ import Testing
         #expect(Self.pauses(afterStepsAt: [2000, 7999, 9000]) == [8000, nil, 12_000])
     }
 
+    @Test func `the wait before a step is not work`() {
+        var cycle = DutyCycle(floor: DutyCycle.standardFloor)
+        cycle.noteRequests(at: .zero)
+        let pauses = [5000, 9000].map { start in
+            cycle.beginStep(at: Self.at(start))
+            return cycle.endStep(at: Self.at(start + 200))
+        }
+        #expect(pauses == [false, true] && cycle.pauseEnd == Self.at(10_400))
+    }
+
     @Test func `short steps are added up`() {
         #expect(Self.pauses(afterStepsAt: [200, 400]) == [nil, 1600])
     }

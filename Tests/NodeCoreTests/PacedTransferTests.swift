@@ -81,14 +81,51 @@ import Testing
 
         let pull = HandoffRequest.pull(PullRequest(partitions: all, from: 0, byteLimit: 1, epoch: .zero))
         let request = isPull ? pull : .inspect(.cells(all, 0..<1, seed: 0), epoch: .zero)
-        for _ in 0...WaitingRequest.limit {
+        for _ in 0...StepQueue.limit {
             control.receive(
                 .handoffRequested(request, from: NodeID(high: 2, low: 2), caller), at: Self.later, into: &effects)
         }
         let rejections = effects.takeAll().map { if case .answerHandoff(.busy, _) = $0 { true } else { false } }
         #expect(rejections == [true])
         control.expire(at: control.pauseEnd ?? .zero, into: &effects)
-        let reads = effects.takeAll().count { if case .storage = $0 { true } else { false } }
-        #expect(reads == WaitingRequest.limit)
+        #expect(Self.tasks(in: &effects) == 1)
+        // Without requests, all others follow at once.
+        control.receive(.stored(.request(caller), .failed), at: Instant.zero.advanced(by: .seconds(2)), into: &effects)
+        #expect(Self.tasks(in: &effects) == StepQueue.limit - 1)
+    }
+
+    private static func tasks(in effects: inout Effects<ControlEffect>) -> Int {
+        effects.takeAll().count { if case .storage = $0 { true } else { false } }
+    }
+
+    @Test(arguments: [(100, 2), (1 << 16, 1)])
+    func `large deliveries take turns, and a few hints do not wait`(byteCount: Int, atOnce: Int) {
+        let control = Self.control()
+        var effects = Effects<ControlEffect>()
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        let entry = TransferEntry(key: ByteBuffer(repeating: 0, count: byteCount), object: Object())
+        let callers = (1...2).map { ControlCaller(connection: 1, requestID: $0) }
+        for caller in callers {
+            let request = HandoffRequest.deliver(entries: [entry], epoch: control.view.ring.epoch)
+            control.receive(
+                .handoffRequested(request, from: NodeID(high: 2, low: 2), caller), at: Self.later, into: &effects)
+        }
+        #expect(Self.tasks(in: &effects) == atOnce)
+        let stored = Self.later.advanced(by: .milliseconds(2))
+        control.receive(.stored(.request(callers[0]), .done), at: stored, into: &effects)
+        #expect(control.pauseEnd == (atOnce == 1 ? stored.advanced(by: .milliseconds(6)) : nil))
+        control.expire(at: stored.advanced(by: .milliseconds(6)), into: &effects)
+        #expect(Self.tasks(in: &effects) == 2 - atOnce)
+    }
+
+    @Test func `a batch that has arrived is a step for its receiver`() {
+        let (control, all) = (Self.control(), PartitionSet.all(of: RingConfiguration.standard.partitions))
+        var effects = Effects<ControlEffect>()
+        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.backupRead(byteCount: 1), at: Self.later, into: &effects)
+        let entry = TransferEntry(key: ByteBuffer(string: "a"), object: Object())
+        let response = HandoffResponse.pulled(PulledBatch(entries: [entry], next: nil, refused: all, bytesLeft: 0))
+        control.receive(.handoffAnswered(.transfer(.inbound, .ignored), response), at: Self.later, into: &effects)
+        #expect(control.background.pacing.steps.takeFirst() != nil)
     }
 }

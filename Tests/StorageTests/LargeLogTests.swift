@@ -98,6 +98,141 @@ import VirtualDisk
         #expect(try log.segments.allSatisfy { $0 > number })
     }
 
+    @Test func `a start does not gather the drops in its index`() throws {
+        let first = try log(keys: 2000)
+        try first.set(numberedKeys(0..<600), valueCount: nil)
+        first.disk.endProcess()
+        var configuration = Harness.configuration(1)
+        configuration.indexedDropCount = 8
+        var recovery = Recovery(first.disk, directory: "node", configuration)
+        let names = try first.disk.list("node")
+        recovery.openSegments(try #require(try recovery.readManifest(names)))
+        for index in recovery.catalog.segments.indices {
+            let isLast = index == recovery.catalog.segments.count - 1
+            recovery.replay(index, from: SegmentHeader.byteCount, isOpen: isLast)
+        }
+        let counts = (recovery.catalog.recordCount, recovery.catalog.entryCount)
+        #expect(counts.0 == 1400 && counts.1 <= 1400 + 2000 / 128)
+    }
+
+    @Test func `the manifest announces unindexed drops before a later batch is written`() throws {
+        let log = try KeyedLog { $0.indexedDropCount = 0 }
+        try log.set(numberedKeys(0..<100))
+        let segments = try log.segments
+        try log.set(numberedKeys(0..<1), valueCount: nil)
+        try log.set(numberedKeys(0..<1), valueCount: 0)
+        try #require(try log.segments == segments)
+        #expect(log.disk.contents(of: "node/" + FileName.manifest)?.getInteger(at: 8, as: UInt32.self) == 3)
+    }
+
+    @Test func `a stop without a checkpoint leaves the files of a snapshot sealed`() throws {
+        let first = try log(keys: 500)
+        try first.engine.checkpoint()
+        try first.engine.snapshot(into: "copy")
+        let path = "copy/" + FileName.segment(try #require(try first.segments.last))
+        let sealed = first.disk.contents(of: path)
+        try first.engine.close()
+        try log(keys: 0, on: first.disk).set(numberedKeys(0..<1), valueCount: 0)
+        #expect(sealed != nil && first.disk.contents(of: path) == sealed)
+    }
+
+    @Test func `a lack of descriptors is not damage`() throws {
+        let log = try log(keys: 500)
+        let key = numberedKeys(0..<1)[0]
+        func get() throws -> Record? {
+            try log.engine.get(.objects, token: token(of: key), key: ByteBuffer(bytes: key))
+        }
+        let refusals = Mutex(3)
+        log.disk.setFaults { call in
+            guard call.operation == .open else { return nil }
+            return refusals.withLock { exchange(&$0, with: $0 - 1) } > 0 ? .error(code: 24) : nil
+        }
+        #expect(throws: StorageFailure.busy) { try get() }
+        #expect(try get() != nil && log.engine.takeDamage().isEmpty)
+    }
+
+    @Test func `one failed read does not keep a segment with unindexed drops`() throws {
+        let (log, number) = try logWithLoneDrop()
+        let hasFailed = Mutex(false)
+        log.disk.setFaults { call in
+            let isDue = call.operation == .read && call.path.hasSuffix(FileName.segment(number))
+            return isDue && !hasFailed.withLock { exchange(&$0, with: true) } ? .error(code: 5) : nil
+        }
+        try log.compact()
+        #expect(hasFailed.withLock { $0 })
+        #expect(try log.segments.first == 1 && !log.segments.contains(number))
+    }
+
+    /// A log whose drop of the first key is not in the index, and is the only live record of its segment.
+    private func logWithLoneDrop() throws -> (log: KeyedLog, segment: UInt32) {
+        let log = try KeyedLog { $0.indexedDropCount = 0 }
+        try log.set(numberedKeys(0..<100))
+        for _ in 0..<20 { try log.set(numberedKeys(90..<100)) }
+        try log.set(numberedKeys(0..<1), valueCount: nil)
+        let number = try #require(try log.segments.last)
+        for _ in 0..<50 { try log.set(numberedKeys(90..<100)) }
+        return (log, number)
+    }
+
+    @Test func `a drop that cannot be read keeps its segment for as long as the value is in the log`() throws {
+        let (log, number) = try logWithLoneDrop()
+        let path = "node/" + FileName.segment(number)
+        let place = try #require(log.disk.contents(of: path)?.readableBytesView.firstRange(of: numberedKeys(0..<1)[0]))
+        log.disk.setUnreadable(place, in: path)
+        for _ in 0..<300 {
+            _ = try log.engine.compactStep(budget: 1 << 10)
+            try #require(try log.segments.contains(number) || !log.segments.contains(1))
+        }
+        #expect(try !log.segments.contains(number))
+    }
+
+    @Test(arguments: [false, true]) func `an idle store shrinks its checkpoint in steps`(isInterrupted: Bool) throws {
+        let log = try log(keys: 3000)
+        try log.engine.checkpoint()
+        try log.set(numberedKeys(0..<1000), valueCount: nil)
+        log.engine.noteIdle()
+        var hasDraft: Bool { log.engine.writer.withLock { $0.draft != nil } }
+        while !hasDraft { try #require(try log.engine.compactStep(budget: 4 << 10).hasMore) }
+        if isInterrupted { try log.set(numberedKeys(0..<1)) } else { try log.compact() }
+        let names = try log.disk.list("node").filter(FileName.isCheckpoint)
+        #expect(!hasDraft && names == [FileName.checkpoint(isInterrupted ? 1 : 2)])
+    }
+
+    @Test func `a snapshot announces unindexed drops`() throws {
+        let log = try logWithLoneDrop().log
+        try log.engine.snapshot(into: "copy")
+        #expect(log.disk.contents(of: "copy/" + FileName.manifest)?.getInteger(at: 8, as: UInt32.self) == 3)
+    }
+
+    @Test func `spans that are joined cover all of their drops`() {
+        var (drops, generator) = (UnindexedDrops(), SeededGenerator(seed: 1))
+        let added = (0..<100).map { _ in
+            UnindexedDrops.Span(
+                oldest: UInt32(generator.below(99)), written: 99 + UInt32(generator.below(99)), byteCount: 1)
+        }
+        for span in added { drops.add(span) }
+        #expect(drops.spans.count == 16 && drops.spans.map(\.byteCount).reduce(0, +) == 100)
+        #expect(
+            added.allSatisfy { own in drops.spans.contains { $0.oldest <= own.oldest && $0.written >= own.written } })
+    }
+
+    @Test func `no value of a segment with known damage counts as sound`() throws {
+        let log = try log(keys: 100)
+        let tokens = [0, 99].map { token(of: numberedKeys(0..<100)[$0]) }
+        #expect(tokens.map(log.reader.hasSoundValue) == [true, true] && !log.reader.hasSoundValue(at: 1))
+        log.engine.noteFailedRead(of: 1, .damaged)
+        #expect(tokens.map(log.reader.hasSoundValue) == [false, true])
+    }
+
+    @Test func `a key that is put and dropped again and again takes no further memory`() throws {
+        let log = try log(keys: 200)
+        for _ in 0..<1200 {
+            try log.set(numberedKeys(0..<1), valueCount: 0)
+            try log.set(numberedKeys(0..<1), valueCount: nil)
+        }
+        #expect(1..<1100 ~= log.engine.writer.withLock { $0.waiting.count })
+    }
+
     @Test func `the search for a segment is not repeated for each write`() throws {
         let log = try log(keys: 5000)
         try log.compact()

@@ -121,6 +121,19 @@ import Testing
         #expect(node.lastVisit == .success(.zero))
     }
 
+    @Test func `expiry reads the whole catalogue only for a table that it does not know`() throws {
+        func searches() throws -> Int {
+            shop.write([put("p=a t=1799999999")])
+            try node.handle([.visitIsDue(.shard(2))])
+            #expect(try shop.get(["a"]) == [nil] && node.lastVisit == .success(nil))
+            return try node.sent(.lookUp).count { try !LookUp(packed: $0.body).spaces.isEmpty }
+        }
+        #expect(try [searches(), searches()] == [1, 0])
+        shop.edit { $0.isDeleting = true }
+        shop.create()
+        #expect(try [searches(), searches()] == [1, 0])
+    }
+
     @Test func `a visit finishes many old records in several steps`() throws {
         try shop.run { for id: UInt64 in 0..<300 { try Record(time: 0, shards: []).store(as: id, in: $0) } }
         try node.handle([.visitIsDue(.shard(0))])

@@ -6,6 +6,7 @@ public struct ReapConfiguration: Sendable {
     public static let standardPeriod = Duration.seconds(20)
 
     /// The time from the end of a node's round until it looks for tombstones again; `nil` to reap only on command.
+    /// It is at least two seconds for each million keys that the node has looked at.
     public var period: Duration?
     /// The least time between two generations. A copy that is under way for longer may be rejected, and sent again.
     public var generationTime: Duration

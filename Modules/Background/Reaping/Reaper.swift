@@ -22,6 +22,8 @@ public struct Reaper: TransferMachine, Sendable {
     /// A node usually looks only at the partitions of which it is the first owner. One scan in this many has all of
     /// its partitions, because each store notices at its own time that values have expired.
     private static let fullScanRarity: Int = 4
+    /// The least rest after a scan, for each key in it. A key takes some tens of nanoseconds.
+    private static let restPerKey: Duration = .microseconds(2)
 
     private let configuration: ReapConfiguration
     private var view: TransferView?
@@ -32,6 +34,10 @@ public struct Reaper: TransferMachine, Sendable {
     private var cursor: UInt64 = 0
     private var round: ReapRound?
     private var scanCount: Int = 0
+    /// About the number of keys that the scans have passed since the last rest.
+    private var scannedKeys: Int = 0
+    /// The least time between two rounds that the size of the store has last called for.
+    package private(set) var rest: Duration = .zero
     private var highestGeneration = ReapGeneration.first
     private var isRequested = false
     private var isServingRequest = false
@@ -141,6 +147,7 @@ public struct Reaper: TransferMachine, Sendable {
         var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
         if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
         found += entries
+        if next != nil { scannedKeys += configuration.scanLimit }
         let isBlocked: Bool = !found.isEmpty && !absent.isEmpty
         cursor = isBlocked ? 0 : next ?? 0
         if isBlocked {
@@ -174,7 +181,8 @@ public struct Reaper: TransferMachine, Sendable {
         }
         (found, blockers) = ([], nodes)
         isRequested = isRequested || isServingRequest && hasMore
-        activity = .idle(until: configuration.period.map { hasMore ? now : now.advanced(by: $0) })
+        if !hasMore { rest = Self.restPerKey * exchange(&scannedKeys, with: 0) }
+        activity = .idle(until: configuration.period.map { [rest] in hasMore ? now : now.advanced(by: max($0, rest)) })
         if PlantedBug.blockedRoundIsTheLast.isPlanted, !nodes.isEmpty { activity = .idle(until: nil) }
     }
 }

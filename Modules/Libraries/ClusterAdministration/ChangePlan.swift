@@ -4,6 +4,8 @@ public struct ChangePlan: Hashable, Sendable, Codable {
     public var plan: String
     /// The changes, with the members' IDs.
     public var changes: [RequestedChange]
+    /// Whether the cluster also balances its tables from now on. Absent if the plan does not ask for that.
+    public var balanceTables: Bool?
     /// The partitions that move because of the changes.
     public var moves: [Move]
     /// The number of bytes that move: the total of ``moves``.

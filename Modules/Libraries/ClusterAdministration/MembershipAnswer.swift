@@ -2,6 +2,8 @@
 public struct PlanRequest: Hashable, Sendable, Codable {
     /// The changes, in the order in which they are applied.
     public var changes: [RequestedChange]
+    /// Whether a cluster that release 0.6 or an earlier one has created should balance its tables from now on.
+    public var balanceTables: Bool?
 
     /// Creates a request.
     public init(changes: [RequestedChange]) {

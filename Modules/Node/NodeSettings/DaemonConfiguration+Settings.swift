@@ -131,7 +131,7 @@ extension DaemonConfiguration: Configurable {
                 "The maximum bytes per second for each of these: pulling partitions, handing them off, hints, repairs."),
             Setting(
                 "transfer-floor", \.server.transferFloor, .byteCount(in: 1 << 20...64 << 20),
-                "The minimum bytes per second for transfers from a busy node. Above it, they get a quarter of the time."
+                "The minimum bytes per second for transfers at a busy node. Above it, they get a quarter of the time."
             ),
             Setting(
                 "compare-every", \.server.compareEvery, .duration(in: .seconds(1) ... .seconds(365 * 86_400)),

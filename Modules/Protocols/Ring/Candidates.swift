@@ -14,9 +14,12 @@ struct Candidates: Sendable {
     let zoneCount: Int
     /// Whether the weights differ, and every member in the ring runs a release that corrects for that.
     let balancesWeights: Bool
+    /// Whether the shards of tables are balanced on their own.
+    let balancesTables: Bool
     private let bits: UInt64
 
-    init(_ members: [Member], seats: Seats, configuration: RingConfiguration) {
+    init(_ members: [Member], seats: Seats, balancesTables: Bool, configuration: RingConfiguration) {
+        self.balancesTables = balancesTables
         bits = UInt64(configuration.partitionBits)
         placed = members.indices.filter { members[$0].effectiveState.isPlaced }
             .sorted { seats[members[$0].id] < seats[members[$1].id] }.map { MemberIndex($0) }

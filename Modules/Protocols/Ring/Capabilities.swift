@@ -80,6 +80,10 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let archiveHealth: Self = Self(rawValue: 1 << 31)
     /// Keeps the creators of triggers, measures their lag, and trims the logs of streams on request.
     package static let triggerHealth: Self = Self(rawValue: 1 << 32)
+    /// Can balance the shards of tables.
+    package static let balancedTables: Self = Self(rawValue: 1 << 33)
+    /// Belongs to a cluster that has chosen to (``Membership/choosesBalancedTables``). The build does not add it.
+    package static let choiceOfBalancedTables: Self = Self(rawValue: 1 << 34)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -92,7 +96,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth,
+        .triggerHealth, .balancedTables,
     ]
 }
 
@@ -101,17 +105,18 @@ extension Capabilities {
     private static let marker = "caps"
     /// The software version of this build on disks that are declared encrypted.
     package static let encryptedVersion: String = own.union(.encryptedDisks).announcement(by: Release.version)
+    /// What this build announces, with the usual ones first.
+    private static let ownVersions: [(text: String, capabilities: Self)] = [
+        [.own, .choiceOfBalancedTables], .own, [.own, .encryptedDisks, .choiceOfBalancedTables],
+        [.own, .encryptedDisks],
+    ].map { (each: Self) in (each.announcement(by: Release.version), each) }
 
     /// Reads the capabilities of a software version, including those that this build does not know. Text that is not a
     /// version implies none, and other build metadata announces none.
     package init(announcedIn version: String) {
         // Each view asks this for every member, and nearly all of them run this build.
-        guard version != Member.ownSoftwareVersion else {
-            self = .own
-            return
-        }
-        guard version != Self.encryptedVersion else {
-            self = Self.own.union(.encryptedDisks)
+        if let known = Self.ownVersions.first(where: { $0.text == version }) {
+            self = known.capabilities
             return
         }
         self = Self.implied(by: version)

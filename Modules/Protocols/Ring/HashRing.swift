@@ -37,13 +37,14 @@ public final class HashRing: Sendable {
         let members = membership.records.filter { $0.effectiveState.isInRing }
         self.members = members
         seats = Seats(membership.records)
+        let balancesTables: Bool = membership.balancesTables
         if let previous, previous.configuration == configuration, previous.seats == seats,
-            Self.areAlikeToPlacement(members, previous.members)
+            previous.candidates.balancesTables == balancesTables, Self.areAlikeToPlacement(members, previous.members)
         {
             candidates = previous.candidates
             placement = previous.placement
         } else {
-            candidates = Candidates(members, seats: seats, configuration: configuration)
+            candidates = Candidates(members, seats: seats, balancesTables: balancesTables, configuration: configuration)
             placement = Placement(candidates, configuration: configuration)
         }
         (replicaSets, ownedCounts) = Self.replicaSets(members, placement, configuration)
@@ -92,6 +93,8 @@ public final class HashRing: Sendable {
         }
         return low < members.count && members[low].id == id ? MemberIndex(low) : nil
     }
+
+    package var balancesTables: Bool { candidates.balancesTables }
 
     /// Returns the seat of a member that owns partitions: its own ID, or that of the first member in its place.
     package func seat(of id: NodeID) -> NodeID { seats[id] }

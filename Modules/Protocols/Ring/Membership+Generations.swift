@@ -18,6 +18,7 @@ extension Membership {
         var record = member
         record.generation = nextGeneration
         record.directive.role = role
+        if choosesBalancedTables { record.chooseBalancedTables() }
         var next = self
         if record.generation > generation {
             next = Membership(Self.withoutFormerMembers(records, before: record.generation - 1))

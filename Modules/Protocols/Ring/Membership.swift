@@ -149,6 +149,7 @@ public struct Membership: Hashable, Sendable {
     ) -> Bool {
         guard var record = self[id] else { return false }
         record.restart(bootID: bootID, wasPublished: wasPublished, change)
+        if choosesBalancedTables { record.chooseBalancedTables() }
         self = Membership(records.map { $0.id == id ? record : $0 })
         return true
     }

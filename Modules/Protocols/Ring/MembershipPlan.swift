@@ -65,8 +65,20 @@ public struct MembershipPlan: Hashable, Sendable {
         _ changes: [MembershipChange], to membership: Membership, configuration: RingConfiguration,
         after ring: HashRing? = nil, isReachable: (NodeID) -> Bool = { _ in true }
     ) throws(Failure) {
-        guard (1...PlanToken.changeLimit).contains(changes.count) else { throw .wrongCount }
+        try self.init(
+            changes, balancingTablesAt: nil, to: membership, configuration: configuration, after: ring,
+            isReachable: isReachable)
+    }
+
+    /// Computes a plan that can also have the cluster balance its tables. That changes the own fields of `chooser`, so
+    /// only this member may apply the result.
+    package init(
+        _ changes: [MembershipChange], balancingTablesAt chooser: NodeID?, to membership: Membership,
+        configuration: RingConfiguration, after ring: HashRing? = nil, isReachable: (NodeID) -> Bool = { _ in true }
+    ) throws(Failure) {
+        guard changes.count <= PlanToken.changeLimit, !changes.isEmpty || chooser != nil else { throw .wrongCount }
         var changed = membership
+        if let chooser, !membership.choosesBalancedTables { changed.amend(chooser) { $0.chooseBalancedTables() } }
         for change in changes {
             if let refusal = changed.refusal(of: change), refusal != .notAMember {
                 throw .refused(change, refusal)
@@ -105,7 +117,7 @@ public struct MembershipPlan: Hashable, Sendable {
             // That member could not read a safeguard.
             changed = unguarded
         }
-        token = PlanToken(changes: changes, basis: Self.basis(of: membership))
+        token = PlanToken(changes: changes, basis: Self.basis(of: membership), balancesTables: chooser != nil)
         moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0
         partitionsLosingQuorum = after.partitions.count { partition in
@@ -155,6 +167,7 @@ public struct MembershipPlan: Hashable, Sendable {
             buffer.writeNodeID(member.id)
             buffer.writeNodeID(replacement)
         }
+        if membership.balancesTables { buffer.writeInteger(UInt8(1)) }
         return Murmur3.hash128(buffer).0
     }
 

@@ -106,18 +106,8 @@ extension Placement {
         return nil
     }
 
-    /// Returns whether `taker` may replace `giver` as an owner of a partition: the owners stay distinct, and within the
-    /// bounds of the zones.
     private func mayExchange(_ giver: Int, for taker: Int, in partition: Int) -> Bool {
-        let row = owners[(partition * replicas)..<((partition + 1) * replicas)]
-        guard row.contains(MemberIndex(giver)), !row.contains(MemberIndex(taker)) else { return false }
-        let (from, to) = (candidates.zones[giver], candidates.zones[taker])
-        guard from != to else { return true }
-        var counts = (from: 0, to: 0)
-        for owner in row {
-            counts.from += candidates.zones[Int(owner)] == from ? 1 : 0
-            counts.to += candidates.zones[Int(owner)] == to ? 1 : 0
-        }
-        return counts.from > shares.lower[from] && counts.to < shares.upper[to]
+        shares.allows(taker, for: giver, among: owners(of: partition), candidates)
+            && !shardPartitions.contains(partition)
     }
 }

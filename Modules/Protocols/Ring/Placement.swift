@@ -27,6 +27,8 @@ struct Placement: Sendable {
     private var taken: [TakenPartitions]
     /// The number of owners that the current partition has in each zone.
     private var zoneCounts: [Int]
+    /// The partitions whose owners ``ShardPlacement`` has chosen.
+    private(set) var shardPartitions: Set<Int> = []
 
     init(_ candidates: Candidates, configuration: RingConfiguration) {
         self.candidates = candidates
@@ -44,6 +46,7 @@ struct Placement: Sendable {
         for partition in 0..<partitions {
             candidates.bid(for: partition, into: &costs, from: partition * candidates.count)
         }
+        if candidates.balancesTables { favor(ShardPlacement(candidates, configuration: configuration)) }
         match()
         if complete() {
             relieve()
@@ -61,6 +64,24 @@ struct Placement: Sendable {
     /// Returns the owners of a partition in order of preference, as indices of the ring's members.
     func owners(of partition: Int) -> ArraySlice<MemberIndex> {
         owners[(partition * replicas)..<((partition + 1) * replicas)]
+    }
+
+    /// Gives the chosen owners of shards the lowest bids. The matching then fits the other partitions around them.
+    private mutating func favor(_ shards: ShardPlacement) {
+        var bidders: [MemberIndex] = []
+        for (partition, _) in shards.partitions {
+            while Int(ownerCounts[partition]) < replicas, let member = bestBidder(for: partition, unlimited: true) {
+                add(member, to: partition)
+            }
+            bidders += owners(of: partition)
+            ownerCounts[partition] = 0
+        }
+        for ((partition, _), chosen) in zip(shards.partitions, shards.owners(from: bidders, costs: costs)) {
+            for (rank, member) in chosen.enumerated() {
+                costs[partition * candidates.count + Int(member)] = UInt64(rank)
+            }
+            shardPartitions.insert(partition)
+        }
     }
 
     private mutating func match() {

@@ -64,11 +64,28 @@ struct Shares: Sendable {
     /// vary more by chance, and correcting them would move many other partitions with each change.
     private static let preciseShare: UInt64 = 128 << 16
 
-    /// Returns for how many partitions each member may be the first owner: a share proportional to its weight, limited
-    /// by the partitions that it owns, plus 5%, rounded up.
+    /// Returns whether `taker` may replace `giver` as an owner of a partition: the owners stay distinct, and within the
+    /// bounds of the zones.
+    func allows(_ taker: Int, for giver: Int, among row: ArraySlice<MemberIndex>, _ candidates: Candidates) -> Bool {
+        guard row.contains(MemberIndex(giver)), !row.contains(MemberIndex(taker)) else { return false }
+        let (from, to) = (candidates.zones[giver], candidates.zones[taker])
+        guard from != to else { return true }
+        var counts = (from: 0, to: 0)
+        for owner in row {
+            counts.from += candidates.zones[Int(owner)] == from ? 1 : 0
+            counts.to += candidates.zones[Int(owner)] == to ? 1 : 0
+        }
+        return counts.from > lower[from] && counts.to < upper[to]
+    }
+
+    /// Returns for how many partitions each member may be the first owner: its share plus 5%, rounded up.
     static func firstCapacities(_ candidates: Candidates, owned: [Int], partitions: Int) -> [Int] {
+        firstShares(candidates, owned: owned, partitions: partitions).map(capacity(for:))
+    }
+
+    /// Returns each member's share of the first places: proportional to its weight, and limited by what it owns.
+    static func firstShares(_ candidates: Candidates, owned: [Int], partitions: Int) -> [UInt64] {
         pour(UInt64(partitions) << 16, over: candidates.weights, limits: owned.map { UInt64($0) << 16 })
-            .map(capacity(for:))
     }
 
     /// Divides a total in proportion to the weights, without exceeding any member's limit.

@@ -120,6 +120,7 @@ extension WorldOptions {
         if maintenance.chance(1, in: 8) {
             durability = .interval
         }
+        if maintenance.chance(1, in: 2) { indexedDropCount = Int(maintenance.below(4)) }
     }
 
     /// Draws the pace of anti-entropy. Half of the runs have none, because it would hide bugs of hints and transfers.
@@ -175,13 +176,14 @@ extension WorldOptions {
         }
     }
 
-    /// Draws the hash function, which earlier releases do not have, and the maximum number of hints.
+    /// Draws the hash function, which earlier releases do not have, the maximum number of hints, and the placement.
     fileprivate mutating func drawPlacement(seed: UInt64) {
         var placement = SeededGenerator(seed: seed ^ 0x3d5_4a54)
         if earlierReleases == 0, placement.chance(1, in: 8) {
             ring = ring.with(hash: .md5)
         }
         if placement.chance(1, in: 4) { hintLimit = Int(placement.below(21)) }
+        balancesTables = placement.chance(1, in: 2)
     }
 }
 

@@ -47,6 +47,8 @@ public struct BackupRequest: Equatable, Sendable {
     package var readsRegisters = false
     /// The same for the objects of groups, which an earlier release would restore as keys.
     package var knowsGroups: Bool = false
+    /// Whether the sender of a merge has found the owners with the tables balanced, which an earlier release cannot.
+    var balancesTables: Bool = false
     /// If a read asks for an `ExtractPiece` in place of a chunk, the offset of that in the extract.
     var extractOffset: Int?
 
@@ -58,10 +60,12 @@ public struct BackupRequest: Equatable, Sendable {
 
     /// Creates the merge of entries that a member owns, and of those that it only holds, as a former owner.
     init(
-        merging owned: [TransferEntry], held: [TransferEntry], readUnder generation: ReapGeneration?, to member: NodeID
+        merging owned: [TransferEntry], held: [TransferEntry], readUnder generation: ReapGeneration?, to member: NodeID,
+        balancesTables: Bool = false
     ) {
         self.init(.merge(owned + held, readUnder: generation), to: member)
         heldCount = held.count
+        self.balancesTables = balancesTables
     }
 
     /// The keys of a merge that the member only has to hold. It has to own the others, so that the sender does not
@@ -82,6 +86,7 @@ extension BackupRequest {
     private static let readsRegistersTag = ExtensionTag(rawValue: 2)
     private static let knowsGroupsTag: ExtensionTag = ExtensionTag(rawValue: 3)
     private static let extractOffsetTag: ExtensionTag = ExtensionTag(rawValue: 4)
+    private static let balancesTablesTag: ExtensionTag = ExtensionTag(rawValue: 5)
 
     /// Writes the request. The module's page has the layout.
     public func encode(into buffer: inout ByteBuffer) {
@@ -114,6 +119,7 @@ extension BackupRequest {
         if readsRegisters { buffer.writeExtension(Self.readsRegistersTag) { _ in } }
         if knowsGroups { buffer.writeExtension(Self.knowsGroupsTag) { _ in } }
         if let extractOffset { buffer.writeExtension(Self.extractOffsetTag) { $0.writeVarint(UInt64(extractOffset)) } }
+        if balancesTables { buffer.writeExtension(Self.balancesTablesTag) { _ in } }
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
@@ -142,11 +148,12 @@ extension BackupRequest {
         case .quarantine: operation = .quarantine(try Self.decodeEntries(from: &buffer))
         case nil: throw .invalid("backup request")
         }
-        var (count, readsRegisters, knowsGroups) = (0, false, false)
+        var (count, readsRegisters, knowsGroups, balancesTables) = (0, false, false, false)
         var extractOffset: Int?
         try buffer.decodeExtensions("backup request") { (tag, field) throws(DecodingFailure) in
             if tag == Self.readsRegistersTag { readsRegisters = true }
             if tag == Self.knowsGroupsTag { knowsGroups = true }
+            if tag == Self.balancesTablesTag { balancesTables = true }
             if tag == Self.extractOffsetTag {
                 extractOffset = try field.decodeCount(limit: SealedSegment.byteLimit, "offset in the extract")
             }
@@ -154,7 +161,7 @@ extension BackupRequest {
             count = try field.decodeCount(limit: HandoffLimits.batchEntries, "count of held entries")
         }
         (heldCount, self.readsRegisters, self.knowsGroups) = (count, readsRegisters, knowsGroups)
-        self.extractOffset = extractOffset
+        (self.extractOffset, self.balancesTables) = (extractOffset, balancesTables)
     }
 
     private static func encode(_ entries: [TransferEntry], into buffer: inout ByteBuffer) {

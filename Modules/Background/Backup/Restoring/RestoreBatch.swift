@@ -101,7 +101,9 @@ public struct RestoreBatch: Sendable {
             let (counted, held) = (share.counted.map { entries[$0] }, share.held.map { entries[$0] })
             return switch phase {
             case .merging(let generation):
-                BackupRequest(merging: counted, held: held, readUnder: generation, to: share.member)
+                BackupRequest(
+                    merging: counted, held: held, readUnder: generation, to: share.member,
+                    balancesTables: ring.balancesTables)
             case .askingHolders: BackupRequest(.contexts(counted.map(\.key)), to: share.member)
             case .quarantining: BackupRequest(.quarantine(counted), to: share.member)
             }

@@ -22,6 +22,7 @@ final class ClusterState {
     var clocks: MemberClocks
     var startup = StartupGuard()
     var exchanges = ExchangeTable()
+    var spreading: ChangeSpreading = ChangeSpreading()
     var splitWatch = SplitWatch()
     var voters: VoterWatch = VoterWatch()
     private var generator: SeededGenerator
@@ -64,6 +65,7 @@ final class ClusterState {
     var nextDeadline: Instant? {
         gossip.nextDeadline.orEarlier(durable.nextDeadline).orEarlier(startup.nextDeadline)
             .orEarlier(reachability.nextDeadline).orEarlier(splitWatch.nextDeadline).orEarlier(voters.nextDeadline)
+            .orEarlier(spreading.nextDeadline)
     }
 
     /// Returns the sorted names of those of some nodes whose records are known.
@@ -73,7 +75,7 @@ final class ClusterState {
 
     /// Returns what changes to a membership would do.
     func plan(
-        _ changes: [MembershipChange], for membership: Membership
+        _ changes: [MembershipChange], balancingTables: Bool = false, for membership: Membership
     ) throws(MembershipPlan.Failure) -> MembershipPlan {
         let view = view
         // What happens to a member that is replaced depends on whether it can be reached now.
@@ -81,9 +83,10 @@ final class ClusterState {
             guard case .replace(let old, let new, _) = change else { return change }
             return .replace(old, with: new, isAlive: view.isReachable(old))
         }
-        return try MembershipPlan(changes, to: membership, configuration: configuration.ring, after: view.ring) {
-            view.isReachable($0)
-        }
+        return try MembershipPlan(
+            changes, balancingTablesAt: balancingTables ? own : nil, to: membership, configuration: configuration.ring,
+            after: view.ring
+        ) { view.isReachable($0) }
     }
 
     /// Changes this node's record. The change is published when it is on disk.
@@ -106,6 +109,11 @@ final class ClusterState {
         var request = MembershipExchange(configuration: configuration.ring, membership: membership)
         request.sickNote = note
         effects.emit(.exchange(request, with: node))
+    }
+
+    /// Passes on the changes of the membership, if there are any and it is time.
+    func spreadChanges(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        if spreading.beginRound(among: view.ring.members.count, at: now) { startExchanges(at: now, into: &effects) }
     }
 
     /// Exchanges memberships with a few random members, and with some to which there has been no connection yet.

@@ -24,7 +24,8 @@ final class Commits {
             return
         }
         do throws(MembershipPlan.Failure) {
-            let plan = try cluster.plan(order.token.changes, for: cluster.merged)
+            let plan = try cluster.plan(
+                order.token.changes, balancingTables: order.token.balancesTables, for: cluster.merged)
             if plan.token != order.token, !PlantedBug.stalePlanIsApplied.isPlanted {
                 effects.emit(.answerCommit(.outdated(plan), request: request))
             } else if !order.acceptedRisks.isSuperset(of: plan.risks.keys), !PlantedBug.commitIgnoresRisks.isPlanted {

@@ -73,6 +73,11 @@ extension ControlPlane {
         try cluster.plan(changes, for: membership)
     }
 
+    /// Returns the same for a plan that can also have the cluster balance its tables.
+    func plan(_ changes: [MembershipChange], balancingTables: Bool) throws(MembershipPlan.Failure) -> MembershipPlan {
+        try cluster.plan(changes, balancingTables: balancingTables, for: membership)
+    }
+
     /// Whether this node serves requests: it has finished joining and has not left, and its store accepts writes and is
     /// not being revalidated. After its start, it has also caught up with the holders that it can reach.
     ///

@@ -234,6 +234,7 @@ public final class ControlPlane: StateMachine {
 
     /// Ends each event and each timeout: does what follows from the state of several parts, whichever has changed it.
     private func settle(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        responder.beginDueSteps(at: now, into: &effects)
         if view.generation != background.machines.generations.generation || view.sick != sickness.list {
             publication.publish(at: now, into: &effects)
         }

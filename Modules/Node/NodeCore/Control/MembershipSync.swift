@@ -46,6 +46,7 @@ struct MembershipSync {
 
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         cluster.durable.expire(at: now, into: &effects)
+        cluster.spreadChanges(at: now, into: &effects)
         if let end = cluster.startup.nextDeadline, end <= now {
             stopWaitingWithoutMajority(at: now, into: &effects)
         }
@@ -160,8 +161,13 @@ struct MembershipSync {
             stateChanged(from: state, into: &effects)
             liveness.notifyGossip(.digestChanged(membership.epoch.digest), at: now, into: &effects)
             publication.publish(at: now, into: &effects)
-            cluster.startExchanges(at: now, into: &effects)
+            cluster.spreading.noteChange()
+            cluster.spreadChanges(at: now, into: &effects)
             commits.answerWritten(into: &effects)
+            // Otherwise the choice would end if its only member's disk went back.
+            if !cluster.startup.awaitsPeers, cluster.isInRing, membership.choosesBalancedTables {
+                cluster.amendOwnRecord(into: &effects) { $0.chooseBalancedTables() }
+            }
         }
         cluster.durable.write(into: &effects)
         generations.followReportedGeneration(at: now, into: &effects)

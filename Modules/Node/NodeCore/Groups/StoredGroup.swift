@@ -39,6 +39,9 @@ package struct StoredGroup {
         return value(at: address) ?? (try? KeptRecords.value(token: address.token, key: address.key, in: reader))
     }
 
+    /// Returns whether the index has a page, and no damage is known in it. It does not wait for the disk.
+    package func has(_ page: PageName) -> Bool { reader.hasSoundValue(at: address(of: page).token) }
+
     /// Answers a request that the group does not run.
     package func answer(_ request: SalvageRequest, in view: ClusterView) -> SalvageRequest.Answer {
         let replicas = view.ring.replicas(of: tokenSpace.partition(of: headAddress.token))

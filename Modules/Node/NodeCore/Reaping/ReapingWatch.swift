@@ -24,14 +24,15 @@ struct ReapingWatch {
             !machines.reaper.blockers.isEmpty && !machines.reaper.isPaused
             && machines.store?.changes.reapableThrough ?? .max == .max
             && !cluster.reachability.unreachable.contains { cluster.view.ring.index(of: $0) != nil }
-        note(isBlocked: isBlocked, reapedCount: machines.reaper.reapedCount, at: now)
+        note(isBlocked: isBlocked, reapedCount: machines.reaper.reapedCount, rest: machines.reaper.rest, at: now)
     }
 
-    /// Notes whether the last round has left tombstones, and how many keys all rounds have removed.
-    mutating func note(isBlocked: Bool, reapedCount: Int, at now: Instant) {
+    /// Notes whether the last round has left tombstones, and how many keys all rounds have removed. A large store
+    /// has a longer `rest` between its rounds.
+    mutating func note(isBlocked: Bool, reapedCount: Int, rest: Duration = .zero, at now: Instant) {
         guard isBlocked, let limit else { return (blocked, isStalled) = (nil, false) }
         let since = blocked.flatMap { $0.reapedCount == reapedCount ? $0.since : nil } ?? now
         blocked = (since, reapedCount)
-        isStalled = since.advanced(by: limit) <= now
+        isStalled = since.advanced(by: max(limit, rest * 4)) <= now
     }
 }

@@ -8,6 +8,7 @@ extension ChangePlan {
         self.init(
             plan: plan.token.text, changes: plan.token.changes.map { RequestedChange($0) },
             failuresTolerated: max(plan.leastCopies - 1, 0))
+        if plan.token.balancesTables { balanceTables = true }
         let costs = MoveCosts(membership: membership, statistics: statistics)
         func whole(_ bytes: Double) -> Int { Int(exactly: bytes.rounded()) ?? .max }
         moves = plan.moves.map { move in

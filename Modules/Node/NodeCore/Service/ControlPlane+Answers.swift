@@ -11,7 +11,11 @@ extension ControlPlane {
             for change in request.changes.prefix(PlanToken.changeLimit + 1) {
                 changes.append(try change.resolved(in: membership, isReachable: { view.isReachable($0.id) }))
             }
-            let plan = describe(try makePlan(of: changes), statistics: statistics)
+            let balances: Bool = request.balanceTables == true
+            if balances, let refusal = Capabilities.balancedTables.refusal(by: membership.records) {
+                throw MembershipRequestFailure(refusal)
+            }
+            let plan = describe(try makePlan(of: changes, balancingTables: balances), statistics: statistics)
             return MembershipAnswer(.planned, "nothing has changed yet", plan: plan)
         } catch {
             return MembershipAnswer(error.isTooLate ? .tooLate : .invalid, error.reason)
@@ -39,9 +43,11 @@ extension ControlPlane {
         }
     }
 
-    private func makePlan(of changes: [MembershipChange]) throws(MembershipRequestFailure) -> MembershipPlan {
+    private func makePlan(of changes: [MembershipChange], balancingTables: Bool) throws(MembershipRequestFailure)
+        -> MembershipPlan
+    {
         do throws(MembershipPlan.Failure) {
-            return try plan(changes)
+            return try plan(changes, balancingTables: balancingTables)
         } catch {
             throw MembershipRequestFailure(membership.explain(error))
         }

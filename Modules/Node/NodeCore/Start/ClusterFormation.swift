@@ -171,8 +171,10 @@ public struct ClusterFormation: StateMachine, Sendable {
             let followers = promises.filter { $0.followedClusterID == record.clusterID }
             guard followers.count + 1 >= expected else { return }
             hasBegun = true
-            effects.emit(
-                .begin(configuration.with(clusterID: record.clusterID), Membership([member] + followers.map(\.member))))
+            var founders: [Member] = [member] + followers.map(\.member)
+            // Otherwise the upgrade of the last one would move partitions.
+            if founders.allSatisfy({ $0.supports(.balancedTables) }) { founders[0].chooseBalancedTables() }
+            effects.emit(.begin(configuration.with(clusterID: record.clusterID), Membership(founders)))
             return
         }
         if record.promise?.id == record.node, promises.count + 1 >= expected {

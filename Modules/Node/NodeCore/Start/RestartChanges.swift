@@ -24,9 +24,11 @@ public struct RestartChanges: Hashable, Sendable, CustomStringConvertible {
     public init?(from old: Member, in membership: Membership, configuration: RingConfiguration) {
         guard let new = membership[old.id] else { return nil }
         func quoted(_ text: String) -> String { "\"\(text)\"" }
-        // The software version also announces the disks, which a setting changes.
+        // The software version also announces the disks, which a setting changes, and a choice of the cluster.
         let isSameRelease =
-            old.release == new.release && old.capabilities.symmetricDifference(new.capabilities) == .encryptedDisks
+            old.release == new.release && old.capabilities != new.capabilities
+            && old.capabilities.symmetricDifference(new.capabilities)
+                .isSubset(of: [.encryptedDisks, .choiceOfBalancedTables])
         let settings: [(String, String, String)] = [
             ("name", quoted(old.name), quoted(new.name)), ("zone", quoted(old.zone), quoted(new.zone)),
             ("weight", "\(old.weight)", "\(new.weight)"),

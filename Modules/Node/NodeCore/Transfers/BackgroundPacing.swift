@@ -2,50 +2,40 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 
-/// A request of another node that waits for the end of a pause.
-struct WaitingRequest {
-    /// The maximum number of waiting requests. Each node sends at most one pull, one query and the
-    /// requests of one bulk copy at a time.
-    static let limit = 64
-
-    let request: HandoffRequest
-    let node: NodeID
-    let caller: ControlCaller
-}
-
-/// Applies the decisions of the ``DutyCycle``: keeps batches small, and other nodes' requests until a pause ends.
-///
-/// The sender paces a transfer, because a new node has few requests of its own.
+/// Applies the decisions of the ``DutyCycle``: while there are requests, it keeps batches small, and lets this node
+/// send or store one at a time.
 final class BackgroundPacing {
     /// The number of entries in a listing while there are requests. Their drops share one commit with clients' writes.
     private static let listingLimit = 256
+    /// The size from which a delivery is a step. A few hints do not wait.
+    private static let largeDeliveryBytes: Int = DutyCycle.batchByteLimit / 2
 
     var cycle: DutyCycle
-    private var waiting: [WaitingRequest] = []
+    var steps: StepQueue = StepQueue()
 
     init(floor: Int) {
         cycle = DutyCycle(floor: floor)
     }
 
-    /// Returns whether there is a pause, and the request reads enough to wait for its end.
-    func delays(_ request: HandoffRequest) -> Bool {
+    /// Returns whether a request reads or writes enough to take its turn.
+    func isStep(_ request: HandoffRequest) -> Bool {
         switch request {
-        case .pull, .bulk, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): cycle.pauseEnd != nil
-        case .offer, .offerDigest, .deliver, .inspect, .direct, .reap: false
+        case .pull, .bulk, .inspect(.cells, _), .inspect(.list, _), .inspect(.load, _): true
+        case .deliver(let entries, _): entries.storedByteCount >= Self.largeDeliveryBytes
+        case .offer, .offerDigest, .inspect, .direct, .reap: false
         }
     }
 
-    /// Keeps a request until the pause ends. Returns `false` if too many wait already.
-    func postpone(_ request: WaitingRequest) -> Bool {
-        guard waiting.count < WaitingRequest.limit else { return false }
-        waiting.append(request)
-        return true
+    /// Removes and returns the step whose turn it is, if any.
+    func takeDueStep(at now: Instant) -> StepQueue.Step? {
+        guard cycle.pauseEnd == nil, steps.running == nil || !cycle.hasRequests(at: now) else { return nil }
+        return steps.takeFirst()
     }
 
-    /// Removes all requests that wait, and returns them.
-    func takeWaiting() -> [WaitingRequest] {
-        defer { waiting = [] }
-        return waiting
+    /// Notes that the store gets the task of a step.
+    func beginStep(_ task: ControlTicket, at now: Instant) {
+        if steps.running == nil { cycle.beginStep(at: now) }
+        steps.begin(task)
     }
 
     /// Returns whether the store has read for work that stops during a pause, so that a step of that work ends. Other

@@ -80,8 +80,10 @@ final class BackgroundWork {
         _ response: HandoffResponse, _ kind: TransferKind, _ ticket: TransferTicket, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
+        let byteCount: Int = response.transferredByteCount
+        if kind == .inbound, byteCount > 0, pacing.steps.add(.batch(response, ticket)) { return }
         if pacing.isStep(response) { endStep(at: now, into: &effects) }
-        notify(.answered(ticket, response, byteCount: response.transferredByteCount), kind, at: now, into: &effects)
+        notify(.answered(ticket, response, byteCount: byteCount), kind, at: now, into: &effects)
     }
 
     /// Passes the store's answer to the machine that has asked.
@@ -90,7 +92,9 @@ final class BackgroundWork {
         into effects: inout Effects<ControlEffect>
     ) {
         let isPush: Bool = kind == .outbound || kind == .hints && machines.hints.isPushing(ticket)
-        if pacing.isStep(answer, of: kind, isPush: isPush) { endStep(at: now, into: &effects) }
+        if pacing.steps.end(.transfer(kind, ticket)) || pacing.isStep(answer, of: kind, isPush: isPush) {
+            endStep(at: now, into: &effects)
+        }
         if kind == .outbound, let task = cluster.published.preloadOfStrays(in: answer) {
             effects.emit(.storage(task, .transfer(.outbound, .ignored)))
         }
@@ -155,9 +159,11 @@ final class BackgroundWork {
             case .send(let request, let node, let ticket):
                 effects.emit(.handoff(addingPlacement(to: request, for: node), to: node, .transfer(kind, ticket)))
             case .store(let task, let ticket):
-                // The sender paces an inbound transfer.
-                let task: StorageTask = kind == .inbound ? task : pacing.paced(task, at: now)
-                emitTask(task, .transfer(kind, ticket), at: now, into: &effects)
+                if kind == .inbound, task.promisesDisk { pacing.beginStep(.transfer(kind, ticket), at: now) }
+                // The list for a pull is cheap, and a shorter one would take more pulls.
+                emitTask(
+                    kind == .inbound ? task : pacing.paced(task, at: now), .transfer(kind, ticket), at: now,
+                    into: &effects)
             case .claim(let partitions):
                 effects.emit(.observe(.acquired(partitions: partitions.count)))
                 cluster.amendOwnRecord(into: &effects) { $0.holdings.formUnion(partitions) }

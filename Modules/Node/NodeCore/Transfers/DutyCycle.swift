@@ -3,7 +3,8 @@ import StateMachines
 /// Gives background work a quarter of the time while the node has requests: after each step, it pauses three times as
 /// long as it has worked. A slow disk or a long queue makes the steps longer, and so the pauses too.
 ///
-/// The time of work counts from the end of the last pause, so steps that overlap count once.
+/// The time of work counts from the end of the last pause, so steps that overlap count once. A step that notes its
+/// beginning leaves out the wait before it, or else a sender and a receiver would each pause for the other's pause.
 package struct DutyCycle {
     /// The floor unless another one is given, in bytes per second.
     package static let standardFloor = 2 << 20
@@ -21,6 +22,8 @@ package struct DutyCycle {
     /// The time that a batch takes at the floor, in nanoseconds.
     private let longestPause: Int64
     private var workingSince = Instant.zero
+    /// The end of the last step or pause.
+    private var restingSince: Instant = .zero
     private var idleAt = Instant.zero
 
     /// Creates a duty cycle whose pauses never slow full batches to less than `floor` bytes per second.
@@ -35,8 +38,15 @@ package struct DutyCycle {
         idleAt = now.advanced(by: Self.idleTime)
     }
 
+    mutating func beginStep(at now: Instant) {
+        let worked: Int64 =
+            hasRequests(at: now) ? min(workingSince.nanoseconds(to: restingSince), Self.shortestPause) : 0
+        (workingSince, restingSince) = (now.advanced(byNanoseconds: -worked), now)
+    }
+
     /// Notes the end of a step, and returns whether a pause begins. A step that ends during one does not extend it.
     mutating func endStep(at now: Instant) -> Bool {
+        restingSince = now
         guard hasRequests(at: now), pauseEnd == nil else { return false }
         let worked = min(workingSince.nanoseconds(to: now), longestPause)
         let pause = min(worked * Self.pauseFactor, longestPause)
@@ -48,7 +58,7 @@ package struct DutyCycle {
     /// Ends the pause if it is time, and returns whether it has.
     mutating func endPause(at now: Instant) -> Bool {
         guard let end = pauseEnd, end <= now else { return false }
-        (pauseEnd, workingSince) = (nil, now)
+        (pauseEnd, workingSince, restingSince) = (nil, now, now)
         return true
     }
 }

@@ -24,15 +24,28 @@ struct PeerResponder {
     private var pacing: BackgroundPacing { background.pacing }
     private var source: TransferSource { TransferSource(cluster: cluster, background: background) }
 
-    /// Serves a request, now or at the end of a pause.
+    /// Serves a request, now or in its turn.
     func serve(
         _ request: HandoffRequest, from node: NodeID, _ caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        if !pacing.delays(request) {
+        if !pacing.isStep(request) {
             serveNow(request, from: node, caller, at: now, into: &effects)
-        } else if !pacing.postpone(WaitingRequest(request: request, node: node, caller: caller)) {
+        } else if !pacing.steps.add(.request(request, from: node, caller)) {
             effects.emit(.answerHandoff(.busy, caller))
+        }
+    }
+
+    /// Begins the steps whose turn it is. Each event and each timeout ends with it.
+    func beginDueSteps(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        while let step = pacing.takeDueStep(at: now) {
+            switch step {
+            case .request(let request, let node, let caller):
+                serveNow(request, from: node, caller, at: now, into: &effects)
+            case .batch(let response, let ticket):
+                let event: TransferEvent = .answered(ticket, response, byteCount: response.transferredByteCount)
+                background.notify(event, .inbound, at: now, into: &effects)
+            }
         }
     }
 
@@ -75,6 +88,7 @@ struct PeerResponder {
             return effects.emit(.answerHandoff(.delivered, caller))
         }
         guard let task else { return effects.emit(.answerHandoff(.differentView(view.epoch), caller)) }
+        if pacing.isStep(request) { pacing.beginStep(.request(caller), at: now) }
         background.emitTask(pacing.paced(task, at: now), .request(caller), at: now, into: &effects)
     }
 
@@ -83,7 +97,7 @@ struct PeerResponder {
         with answer: StorageAnswer, to caller: ControlCaller, at now: Instant,
         into effects: inout Effects<ControlEffect>
     ) {
-        if pacing.isStep(answer) { background.endStep(at: now, into: &effects) }
+        if pacing.steps.end(.request(caller)) || pacing.isStep(answer) { background.endStep(at: now, into: &effects) }
         var answer: StorageAnswer = answer
         switch answer {
         case .pulled(let batch) where source.isInDoubt(batch, at: now, into: &effects):
@@ -96,14 +110,9 @@ struct PeerResponder {
         effects.emit(.answerHandoff(HandoffResponse(answer), caller))
     }
 
-    /// Ends the pause if it is time, and serves the requests that have waited.
+    /// Ends the pause if it is time.
     func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard pacing.cycle.endPause(at: now) else { return }
-        background.notify(.paused(false), at: now, into: &effects)
-        // All of them are served, so that none starves.
-        for waiting in pacing.takeWaiting() {
-            serveNow(waiting.request, from: waiting.node, waiting.caller, at: now, into: &effects)
-        }
+        if pacing.cycle.endPause(at: now) { background.notify(.paused(false), at: now, into: &effects) }
     }
 
     /// Returns whether the store can merge entries from another node. If not, one of the two may have gone back in

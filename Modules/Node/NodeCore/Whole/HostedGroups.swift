@@ -93,6 +93,8 @@ package final class HostedGroups {
             let key: ByteBuffer = configuration.keys.page(name, of: batch.group)
             let token: UInt64 = node.view.ring.tokenSpace.token(of: key).value
             return (try? node.reader.read(token: token, key: key)).flatMap(GroupKeys.value)
+        } isStored: { [node] name in
+            StoredGroup(batch.group, in: node.reader, tokenSpace: node.view.ring.tokenSpace).has(name)
         }
         post(.ran(result))
     }

@@ -169,6 +169,9 @@ public final class SingleThreadedNode: StateMachine {
         try control.plan(changes)
     }
 
+    /// Returns the plan that has the cluster balance its tables.
+    package var planForTables: MembershipPlan? { try? control.plan([], balancingTables: true) }
+
     /// Reads the committed content of the store.
     public var reader: ObjectReader { store.reader }
 

@@ -58,6 +58,8 @@ struct BatchThreads: Sendable {
             let key: ByteBuffer = GroupKeys.standard.page(name, of: group)
             return (try? storage.read(token: tokenSpace.token(of: key).value, key: key)).flatMap(
                 GroupKeys.slice)
+        } isStored: { [storage, tokenSpace] name in
+            StoredGroup(group, in: storage.reader, tokenSpace: tokenSpace).has(name)
         } isOver: {
             Clock.now() >= end
         }

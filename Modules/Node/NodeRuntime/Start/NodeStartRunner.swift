@@ -95,9 +95,9 @@ struct NodeStartRunner {
 
     private func createCluster() throws(StartFailure) -> NodeHome {
         let ring = try ringConfiguration(clusterID: UInt64.random(in: 1...UInt64.max))
-        var membership = Membership()
-        membership.merge(try newRecord(.up, ring))
-        return try create(membership, ring)
+        var record: Member = try newRecord(.up, ring)
+        record.chooseBalancedTables()
+        return try create(Membership([record]), ring)
     }
 
     private func createClusterTogether(_ newCluster: ClusterFormationRunner.NewCluster) throws(StartFailure) -> NodeHome

@@ -32,12 +32,14 @@ package struct GroupBatch: Sendable {
     ///
     /// - Parameters:
     ///   - load: Reads a page from this node's store, or returns `nil`.
+    ///   - isStored: Whether the store has a page, and knows of no damage in it. It reads nothing.
     ///   - isOver: Whether to leave the remaining programs to the next batch. At least one runs.
     package func perform(
         interpreter: @escaping GroupInterpreter, load: @escaping (PageName) -> ByteBuffer?,
-        isOver: @escaping () -> Bool = { false }
+        isStored: @escaping (PageName) -> Bool = { _ in false }, isOver: @escaping () -> Bool = { false }
     ) -> BatchResult {
         let reader: PageReader = PageReader(cache: cache, fetched: fetched, load: load)
+        reader.isStored = isStored
         var execution: Execution = Execution(of: self, reader: reader, interpreter: interpreter, isOver: isOver)
         while execution.runNext(), execution.hasRoom {}
         return BatchResult(group: group, kind: reader.missing.map { .needsPage($0) } ?? .proposes(execution.finish()))

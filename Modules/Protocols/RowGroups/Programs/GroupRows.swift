@@ -207,6 +207,13 @@ package final class GroupRows {
         try attempt { () throws(GroupFailure) in try GapSearch(of: range, in: root, reader: reader) }
     }
 
+    /// Fails if one of the next pages is lost. Returns the key at which to go on, or `nil` at the end.
+    func checkPages(from start: ByteBuffer, readsLeaves: Bool) throws(GroupFailure) -> ByteBuffer? {
+        try attempt { () throws(GroupFailure) in
+            try PageCheck(from: start, in: root, readsLeaves: readsLeaves, reader: reader).next
+        }
+    }
+
     /// Gives up the rows of the lost pages that a search has found. It fails if more is lost around them by now.
     package func giveUp(_ gaps: [KeyRange]) throws(GroupFailure) {
         for lost in gaps where lost.contains(lost.start) {

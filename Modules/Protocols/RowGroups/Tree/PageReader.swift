@@ -26,6 +26,8 @@ final class PageReader {
     private let cache: PageCache
     private let fetched: FetchedPages
     private let load: (PageName) -> ByteBuffer?
+    /// Whether this node's store has a page, if it can tell that without a read.
+    var isStored: (PageName) -> Bool = { _ in false }
 
     init(cache: PageCache, fetched: FetchedPages = FetchedPages(), load: @escaping (PageName) -> ByteBuffer?) {
         self.cache = cache
@@ -39,7 +41,7 @@ final class PageReader {
 
     func page(of subtree: Subtree) throws(GroupFailure) -> Page { try shared(subtree.top).page }
 
-    func shared(_ top: Subtree.Top) throws(GroupFailure) -> SharedPage {
+    func shared(_ top: Subtree.Top, keepsPage: Bool = true) throws(GroupFailure) -> SharedPage {
         switch top {
         case .changed(let page):
             return page
@@ -47,7 +49,7 @@ final class PageReader {
             if let page = cache.page(reference) { return page }
             if let page = fetched.found[reference] ?? load(reference.name).flatMap({ Page($0, of: reference) }) {
                 loadCount += 1
-                cache.insert(page, as: reference)
+                if keepsPage { cache.insert(page, as: reference) }
                 return SharedPage(page)
             }
             if PlantedBug.missingPageIsEmpty.isPlanted, reference.height == 0 { return SharedPage(Page()) }

@@ -62,7 +62,7 @@ package struct GroupUpkeep: StateMachine {
 
     /// The least time between two visits, unless the first has left work.
     private static let delay: Duration = .milliseconds(100)
-    /// The time between two steps of the scrub. The least allows about 5 MiB a second.
+    /// The time between two steps of the scrub. With the least, it reads about 5 MiB a second.
     private static let scrubPauses: ClosedRange<Duration> = .milliseconds(50) ... .seconds(2)
 
     package private(set) var nextDeadline: Instant?
@@ -71,6 +71,7 @@ package struct GroupUpkeep: StateMachine {
     private let places: [ByteBuffer: Int]
     private var groups: [Group]
     private var scrub: Scrub
+    private var allowance: ScrubAllowance = ScrubAllowance()
     private var troubles: [UpkeepTrouble] = []
 
     package init(of names: [ByteBuffer], every intervals: Intervals = Intervals(), at now: Instant) {
@@ -125,7 +126,8 @@ package struct GroupUpkeep: StateMachine {
         }
         if let (place, time) = nextScrubStep, time <= now {
             scrub = .reading(place, since: now)
-            effects.emit(.scrub(ScrubProgram.request(from: groups[place].scrub.beginStep()), group: groups[place].name))
+            let request = groups[place].scrub.beginStep(readingLeaves: allowance.allowsLeaves(at: now), at: now)
+            effects.emit(.scrub(request, group: groups[place].name))
         }
         nextDeadline = firstDeadline
     }
@@ -190,6 +192,7 @@ package struct GroupUpkeep: StateMachine {
     private mutating func endScrubStep(with outcome: GroupOutcome, at now: Instant) {
         guard case .reading(let place, let began) = scrub else { preconditionFailure("the scrub is \(scrub)") }
         groups[place].scrub.endStep(with: outcome, at: now)
+        allowance.endStep(with: outcome)
         groups[place].note(outcome.failure, of: .scrub, at: now)
         // An operator who has restored a group waits for the end of its pass.
         let spent = began.duration(to: now)

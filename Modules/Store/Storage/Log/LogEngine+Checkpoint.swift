@@ -22,7 +22,7 @@ extension LogEngine {
     /// The bytes of the log that a start would read now.
     package var bytesAfterCheckpoint: Int { writer.withLock { bytesAfterCheckpoint($0) } }
 
-    private func bytesAfterCheckpoint(_ writer: Writer) -> Int {
+    func bytesAfterCheckpoint(_ writer: Writer) -> Int {
         let (first, offset) = (writer.checkpoint?.segment ?? 0, Int(writer.checkpoint?.offset ?? 0))
         return catalog.withLock { catalog in
             catalog.segments[catalog.lowerBound(of: first)...].reduce(0) {
@@ -40,22 +40,28 @@ extension LogEngine {
         return !isSound || CheckpointFormat.byteCount(entries: entries) <= worth
     }
 
-    /// Replaces the checkpoint if the index has lost a tenth of its entries since, to give their space back.
-    func shrinkCheckpoint(_ writer: inout Writer) throws(StorageFailure) {
-        let gone = writer.checkpointEntryCount - catalog.withLock { $0.entryCount }
-        guard writer.draft == nil, gone * 10 > writer.checkpointEntryCount,
-            gone * CheckpointFormat.entryByteCount >= configuration.idleGarbageByteCount
-        else { return }
-        // After a failure, the next regular checkpoint is soon enough.
-        writer.checkpointEntryCount = 0
+    /// Takes a step to replace the checkpoint if the index has lost a tenth of its entries since, to give their space
+    /// back. Returns whether further steps are needed. The next batch ends the attempt.
+    func shrinkCheckpoint(budget: Int, _ writer: inout Writer) throws(StorageFailure) -> Bool {
+        if !writer.isShrinkingCheckpoint {
+            let gone = writer.checkpointEntryCount - catalog.withLock { $0.entryCount }
+            guard writer.draft == nil, gone * 10 > writer.checkpointEntryCount,
+                gone * CheckpointFormat.entryByteCount >= configuration.idleGarbageByteCount
+            else { return false }
+            // After a failure, the next regular checkpoint is soon enough.
+            writer.checkpointEntryCount = 0
+        }
         do throws(StorageFailure) {
-            try checkpointStep(budget: .max, &writer)
+            try checkpointStep(budget: budget, &writer)
         } catch .full {
             // The old one stays valid.
         }
+        writer.isShrinkingCheckpoint = writer.draft != nil
+        return writer.isShrinkingCheckpoint
     }
 
     private func checkpointStep(budget: Int, _ writer: inout Writer) throws(StorageFailure) {
+        writer.isShrinkingCheckpoint = false
         do throws(StorageFailure) {
             try writer.checkWritable()
             if writer.draft == nil {
@@ -121,7 +127,7 @@ extension LogEngine {
 }
 
 extension Writer {
-    fileprivate func checkpointAtEndOfLog(number: UInt32) -> Manifest.Checkpoint {
+    func checkpointAtEndOfLog(number: UInt32) -> Manifest.Checkpoint {
         Manifest.Checkpoint(number: number, segment: active?.number ?? nextSegment, offset: UInt64(active?.end ?? 0))
     }
 }

@@ -15,7 +15,7 @@ extension LogEngine {
             var progress = try compactStep(budget: min(max(budget, 4 << 10), 64 << 20), &writer)
             let isShort: Bool = writer.isShort || isHastened.load(ordering: .relaxed)
             progress.isUrgent = progress.hasMore && (isShort || catalog.withLock { $0.awaitsRescue })
-            if writer.isIdle, !progress.hasMore { try shrinkCheckpoint(&writer) }
+            if writer.isIdle, !progress.hasMore { progress.hasMore = try shrinkCheckpoint(budget: budget, &writer) }
             return progress
         }
     }
@@ -41,7 +41,12 @@ extension LogEngine {
         var next = segment.end
         if offset < segment.end, segment.liveBytes > 0 {
             let items: [SegmentImage.Item]
-            if let part = try readPart(of: segment, for: &compaction, budget: budget) {
+            var part = try readPart(of: segment, for: &compaction, budget: budget)
+            // A gap would keep the segment until its unindexed drops are no longer needed.
+            if part == nil, !segment.unindexed.isEmpty {
+                part = try readPart(of: segment, for: &compaction, budget: budget)
+            }
+            if let part {
                 (items, next) = part
             } else {
                 // If anything fails from here on, other segments come first for a while.
@@ -72,7 +77,7 @@ extension LogEngine {
         var planner = writer.planner
         defer { writer.planner = planner }
         let awaited: ((UInt32) -> Bool)? =
-            isHastened.load(ordering: .relaxed) ? { [waiting = writer.waiting] in waiting[$0] != nil } : nil
+            isHastened.load(ordering: .relaxed) ? { [waiting = writer.waiting] in waiting.awaits($0) } : nil
         return catalog.withLock { planner.segment(by: choice, in: &$0, awaited: awaited) }
     }
 
@@ -144,8 +149,8 @@ extension LogEngine {
         do {
             let bytes = try segment.file.read(count, at: offset)
             return SegmentImage(nonce: segment.nonce, start: offset, bytes: bytes.padded(to: count))
-        } catch .closed {
-            throw .closed
+        } catch  where error == .closed || error == .busy {
+            throw error
         } catch {
             noteFailedRead(of: segment.number, error)
             catalog.withLock { catalog in
@@ -285,8 +290,7 @@ extension LogEngine {
             return 0
         }
         try saveManifest(&writer, omitting: segment.number)
-        catalog.withLock { $0.removeSegment(segment.number) }
-        (segment.file as? SegmentFiles.Shared)?.pin()
+        (catalog.withLock { $0.removeSegment(segment.number) } as? SegmentFiles.Shared)?.pin()
         // If this fails, the next start removes the file.
         try? fileSystem.unlink(path(FileName.segment(segment.number)))
         updateDrops(waitingFor: segment.number, &writer)
@@ -295,8 +299,7 @@ extension LogEngine {
 
     /// Checks the drops that waited for a segment: each is removed, or waits for the next segment.
     private func updateDrops(waitingFor number: UInt32, _ writer: inout Writer) {
-        guard let names = writer.waiting.removeValue(forKey: number) else { return }
-        for name in names {
+        for name in writer.waiting.take(for: number) {
             let barrier = catalog.withLock { catalog -> UInt32? in
                 guard
                     let slot = catalog.slot(of: name.token, sequence: name.sequence, in: name.space), slot.isDrop
@@ -305,7 +308,7 @@ extension LogEngine {
                 if barrier == nil { catalog.remove(name.token, sequence: name.sequence, in: name.space) }
                 return barrier
             }
-            if let barrier { writer.waiting[barrier, default: []].append(name) }
+            if let barrier { writer.waiting.add(name, for: barrier) }
         }
     }
 }

@@ -134,7 +134,7 @@ extension LogEngine {
 
     /// Reports that the disk failed to read a file, once for each file.
     func noteFailedRead(of segment: UInt32, _ failure: StorageFailure) {
-        guard failure != .closed else { return }
+        guard failure != .closed, failure != .busy else { return }
         catalog.withLock { catalog in
             guard let index = catalog.index(of: segment), !catalog.segments[index].hasFailedReads else { return }
             catalog.segments[index].hasFailedReads = true

@@ -152,6 +152,7 @@ extension LogEngine {
         }
         do {
             try manifest.write(to: fileSystem, directory: directory)
+            writer.hasAnnouncedDrops = manifest.hasUnindexedDrops
         } catch {
             if error.isOutcomeUnknown {
                 writer.isReadOnly = true

@@ -68,8 +68,8 @@ extension LogEngine {
                 dropWritten: head.written, oldest: min(head.oldest, segment.number), sequence: head.sequence,
                 segment: segment.number, offset: item.offset, byteCount: head.recordByteCount)
             catalog.withLock { $0.insert(token, slot, in: space) }
-            let name = Writer.DropName(space: space, token: token, sequence: head.sequence)
-            writer.waiting[segment.number, default: []].append(name)
+            let name = WaitingDrops.Name(space: space, token: token, sequence: head.sequence)
+            writer.waiting.add(name, for: segment.number)
         }
     }
 }

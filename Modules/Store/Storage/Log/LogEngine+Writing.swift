@@ -43,10 +43,17 @@ extension LogEngine {
         _ batch: WriteBatch, durability: Durability, _ writer: inout Writer
     ) throws(StorageFailure) -> UInt64 {
         try writer.checkWritable()
+        if !writer.hasAnnouncedDrops, catalog.withLock({ $0.totals.unindexedBytes > 0 }) {
+            // Release 0.6 must not open a log with a later record of such a key. A delete must not fail for that.
+            try? saveManifest(&writer)
+            try writer.checkWritable()
+        }
         let byteCount = try batch.byteCount()
         let first = writer.nextSequence
         guard !batch.isEmpty else { return first }
         writer.isIdle = false
+        // Nobody would complete it, and it takes memory for each change.
+        if exchange(&writer.isShrinkingCheckpoint, with: false) { discardDraft(&writer) }
         guard first + UInt64(batch.count) < Slot.sequenceLimit else {
             throw .unsupported("more than 2^48 writes to one store")
         }
@@ -219,7 +226,8 @@ extension LogEngine {
     private func apply(
         _ batch: WriteBatch, plans: [Plan], offsets: [Int], first: UInt64, segment: UInt32, _ writer: inout Writer
     ) {
-        var waiting: [(barrier: UInt32, name: Writer.DropName)] = []
+        var waiting: WaitingDrops = exchange(&writer.waiting, with: WaitingDrops())
+        defer { writer.waiting = waiting }
         catalog.withLock { catalog in
             for index in batch.operations.indices {
                 // The wait for the disk has displaced what the plan has read.
@@ -250,19 +258,16 @@ extension LogEngine {
                     let slot = Slot(
                         dropWritten: segment, oldest: oldest, sequence: sequence, segment: segment,
                         offset: offsets[index], byteCount: byteCount)
-                    // Pages are few and large, and compaction finds what is live among them through the index.
-                    let limit = configuration.indexedDropCount * (plans[index].replaced?.isClosed == true ? 32 : 1)
+                    let limit = configuration.indexedDropLimit(isPage: plans[index].replaced?.isClosed == true)
                     guard catalog.hasRoomForDrop(limit: limit) else {
                         catalog.addUnindexed(slot)
                         continue
                     }
                     catalog.insert(token, slot, in: space)
-                    waiting.append((barrier, Writer.DropName(space: space, token: token, sequence: sequence)))
+                    waiting.add(WaitingDrops.Name(space: space, token: token, sequence: sequence), for: barrier)
+                    waiting.prune(by: catalog)
                 }
             }
-        }
-        for (barrier, name) in waiting {
-            writer.waiting[barrier, default: []].append(name)
         }
     }
 

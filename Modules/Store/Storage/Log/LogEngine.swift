@@ -174,7 +174,12 @@ public final class LogEngine: StorageEngine {
             try rewriteUnsyncedTails(&writer)
             try syncActive(&writer)
             do throws(StorageFailure) {
-                if isCheckpointDueAtStop(writer) { try writeCheckpoint(budget: .max, &writer) }
+                if isCheckpointDueAtStop(writer) {
+                    try writeCheckpoint(budget: .max, &writer)
+                } else if let kept = writer.checkpoint, bytesAfterCheckpoint(writer) == 0 {
+                    // A start continues the segment in which the checkpoint ends, and this one may be sealed.
+                    writer.checkpoint = writer.checkpointAtEndOfLog(number: kept.number)
+                }
             } catch {
                 discardDraft(&writer)
                 // The previous checkpoint and the log after it have the same content. The next start only takes longer.
@@ -184,6 +189,8 @@ public final class LogEngine: StorageEngine {
             try saveManifest(&writer, isClean: true)
         }
     }
+
+    deinit { files.closeAll() }
 }
 
 /// The state that only the writer uses.
@@ -200,13 +207,6 @@ struct Writer: Sendable {
         /// The length of the file, in bytes, including what is reserved for it but not written yet.
         var allocated: Int
         var capacity: Int
-    }
-
-    /// The key of a drop in the index.
-    struct DropName: Sendable {
-        var space: Space
-        var token: UInt64
-        var sequence: UInt64
     }
 
     /// The segment that is being compacted, and the offset up to which it has been copied.
@@ -235,8 +235,11 @@ struct Writer: Sendable {
     var checkpointEntryCount = 0
     /// The next checkpoint, while it is being written.
     var draft: CheckpointDraft?
-    /// The drops that wait for a segment to be deleted. Only looked up, never iterated.
-    var waiting: [UInt32: [DropName]] = [:]
+    /// Whether the compaction of an idle store has begun the draft.
+    var isShrinkingCheckpoint: Bool = false
+    var waiting: WaitingDrops = WaitingDrops()
+    /// Whether the last manifest of this process has said that there are unindexed drops.
+    var hasAnnouncedDrops: Bool = false
     var compaction: Compaction?
     var planner: CompactionPlanner = CompactionPlanner()
     var unsyncedTails: [UnsyncedTail] = []

@@ -25,9 +25,15 @@ final class SegmentFiles: Sendable {
 
         private func open() throws(StorageFailure) -> any StorageFile {
             if let file = handle.withLock({ $0 }) { return file }
-            let file: any StorageFile = try owner.fileSystem.openFile(path)
-            owner.adopt(file, for: self)
-            return file
+            do throws(StorageFailure) {
+                let file: any StorageFile = try owner.openFile(path)
+                owner.adopt(file, for: self)
+                return file
+            } catch {
+                // It may have been pinned and deleted meanwhile.
+                guard let file = handle.withLock({ $0 }) else { throw error }
+                return file
+            }
         }
 
         func byteCount() throws(StorageFailure) -> Int { try open().byteCount() }
@@ -46,6 +52,9 @@ final class SegmentFiles: Sendable {
         func write(_ pieces: [ByteBuffer], at offset: Int) throws(StorageFailure) { throw .readOnly }
         func dataSync() throws(StorageFailure) { try open().dataSync() }
     }
+
+    /// `ENFILE` and `EMFILE`.
+    private static let shortages: [Int32] = [23, 24]
 
     /// The number of the newest segments that keep their files.
     let keptCount: Int
@@ -72,6 +81,19 @@ final class SegmentFiles: Sendable {
 
     func closeAll() {
         for shared in open.withLock({ exchange(&$0, with: []) }) { shared.handle.withLock { $0 = nil } }
+    }
+
+    /// Opens a file. A lack of descriptors says nothing about the disk, so it gives ``StorageFailure/busy``.
+    private func openFile(_ path: String) throws(StorageFailure) -> any StorageFile {
+        for _ in 0..<2 {
+            do throws(StorageFailure) {
+                return try fileSystem.openFile(path)
+            } catch {
+                guard case .inputOutput(let code, _) = error, Self.shortages.contains(code) else { throw error }
+                closeAll()
+            }
+        }
+        throw .busy
     }
 
     private func adopt(_ file: any StorageFile, for shared: Shared) {

@@ -8,6 +8,12 @@ extension ObjectReader {
         logEngine?.withoutKnownDamage(entries) ?? entries
     }
 
+    /// Returns whether a token has one object, with a value, in a segment without known damage. Never touches the disk.
+    package func hasSoundValue(at token: UInt64) -> Bool {
+        guard !isSuspended, entries(of: token).contains(where: { !$0.isDeleted }) else { return false }
+        return logEngine.map { $0.hash(ofSoundObjectAt: token) != nil } ?? true
+    }
+
     /// Reads a record, and returns whether its bytes do not match their checks. Unlike one that the disk fails to read,
     /// such a record will never be of use again.
     package func isDestroyed(_ entry: IndexEntry, in space: Space = .objects) -> Bool {

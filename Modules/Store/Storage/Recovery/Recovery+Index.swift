@@ -66,6 +66,15 @@ extension Recovery {
                 catalog.remove(head.token, sequence: candidate.slot.sequence, in: head.space)
                 keep(candidate.slot, behind: slot)
             }
+            if slot.isDrop, !report.isDamaged, !report.hasKnownDamage,
+                !catalog.hasRoomForDrop(limit: configuration.indexedDropLimit(isPage: ClosedKeys.contains(item.key)))
+            {
+                // The records that it hides are all before it in the log.
+                guard catalog.barrier(oldest: slot.oldest, written: slot.written, own: slot.segment) != nil else {
+                    return
+                }
+                return catalog.addUnindexed(slot)
+            }
             catalog.insert(head.token, slot, in: head.space)
         }
         catalog.noteEnd(state, valueByteCount: head.valueCount, in: segment.number)
@@ -125,8 +134,8 @@ extension Recovery {
                         return true
                     }
                     room -= 1
-                    let name = Writer.DropName(space: space, token: token, sequence: slot.sequence)
-                    writer.waiting[barrier, default: []].append(name)
+                    let name = WaitingDrops.Name(space: space, token: token, sequence: slot.sequence)
+                    writer.waiting.add(name, for: barrier)
                 }
                 live[index] += slot.byteCount
                 if slot.ends { ending[index] += slot.byteCount }

@@ -17,6 +17,8 @@ final class Catalogue {
     /// None of these is iterated.
     private var awaitingFence: [Int: [Completion<Done>]] = [:]
     private var cache: (version: Int, tables: [String: Table]) = (0, [:])
+    /// The names of the cached tables, by their spaces.
+    private var names: [UInt64: String] = [:]
     private var building: Set<[UInt64]> = []
     /// Each table's last backfill if that has failed, with the entry that it has left. Any progress changes that entry.
     private var stalls: [String: (table: Table, setback: Setback)] = [:]
@@ -29,6 +31,14 @@ final class Catalogue {
         let tables: [Table] = names.compactMap { cache.tables[$0] }
         return cache.version == calls.latestVersion && tables.count == names.count
             ? Excerpt(version: cache.version, tables: tables) : nil
+    }
+
+    /// Returns the step that finds some of the tables with these spaces. Unless it has their names, it reads all.
+    func search(for spaces: [UInt64]) -> LookUp {
+        var wanted: [String] = spaces.compactMap { names[$0] }
+        guard wanted.count == spaces.count else { return LookUp(spaces: spaces) }
+        if wanted.count > LookUp.searchLimit { wanted.shuffle(using: &calls.generator) }
+        return LookUp(names: Array(wanted.distinct.prefix(LookUp.searchLimit)))
     }
 
     /// Returns the sharding of some tables. They can differ only if the catalogue has gone back to before the first.
@@ -140,10 +150,11 @@ final class Catalogue {
             calls.effects.append(.reportShards(count: count, setting: calls.limits.shardCount))
         }
         calls.latestVersion = max(calls.latestVersion, excerpt.version)
-        if excerpt.version > cache.version { cache = (excerpt.version, [:]) }
+        if excerpt.version > cache.version { (cache, names) = ((excerpt.version, [:]), [:]) }
         for var table in excerpt.tables where excerpt.version == cache.version && table.hasItems && !table.isArriving {
             table.settings = table.settings.detached
             cache.tables[table.schema.name] = table
+            for space in table.spaces { names[space] = table.schema.name }
         }
     }
 }

@@ -61,7 +61,7 @@ struct Visits {
     private func expire(_ spaces: [UInt64], in shard: Int, ifBehind: @escaping () -> Void, then next: @escaping Ending)
     {
         guard !spaces.isEmpty else { return next(nil) }
-        forEachTable(of: LookUp(spaces: spaces)) { table, version, next in
+        forEachTable(of: catalogue.search(for: spaces)) { table, version, next in
             expire(table.schema, at: version, in: shard, batches: Self.batchLimit) { result in
                 if case .success(true) = result { ifBehind() }
                 next(result.setback)

@@ -25,7 +25,7 @@ extension FaultInjector {
     private mutating func breakLinks(
         of pair: Int, in world: World, _ what: String, noticedAfter delay: () -> Int64
     ) {
-        let (from, to) = (pair / World.hostLimit, pair % World.hostLimit)
+        let (from, to) = (pair / World.pairStride, pair % World.pairStride)
         guard generator.chance(1, in: 2) else {
             world.report("the connections \(from)→\(to) \(what)")
             world.connections.breakLinks(of: pair, noticedAfter: delay)
@@ -124,7 +124,7 @@ extension FaultInjector {
             }
         }
         world.network.block(pairs)
-        let names = pairs.map { "\($0 / World.hostLimit)→\($0 % World.hostLimit)" }.joined(separator: " ")
+        let names = pairs.map { "\($0 / World.pairStride)→\($0 % World.pairStride)" }.joined(separator: " ")
         world.report("a partition of \(Duration.nanoseconds(time)) blocks \(names)")
         world.after(time, .remedy(.unblock(pairs)))
     }

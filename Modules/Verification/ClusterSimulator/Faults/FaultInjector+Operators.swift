@@ -1,6 +1,7 @@
 import NodeCore
 import Ring
 import StateMachines
+import WireFormat
 
 /// Operators who do not know of each other.
 extension FaultInjector {
@@ -46,7 +47,8 @@ extension FaultInjector {
         guard let node = randomRunningHost(world)?.node, let host = randomRunningHost(world) else { return }
         let change: MembershipChange =
             generator.chance(1, in: 2) ? .setZone(node.id, "zone-0") : .setWeight(node.id, UInt32(draw(25...400)))
-        guard let plan = try? node.plan([change]) else { return }
+        let balances: Bool = node.id.low.isMultiple(of: 2) && !node.exchange.membership.choosesBalancedTables
+        guard let plan = balances ? node.planForTables : try? node.plan([change]) else { return }
         world.after(draw(100 * Self.millisecond...20 * Self.second), .remedy(.commit(plan.token, host: host.index)))
     }
 

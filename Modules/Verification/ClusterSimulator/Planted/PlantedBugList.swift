@@ -132,6 +132,7 @@ enum PlantedBugList {
         (.stray, [.straysDoNotDelayReaping]),
         (.lateWrite, [.roundOutlastsNoMessage, .oldCopyIsMerged]),
         (.lateDrop, [.rewrittenKeyIsReaped]),
+        (.unindexedDrops, [.unindexedDropIsNotCopied, .checkpointForgetsDrops, .replacedDropIsForgotten]),
         (.restoredValue, [.outdatedStoreIsTrusted, .suspendedStoreIsRead]),
         (.clonedValue, [.roundIgnoresMembership, .cloneFollowsGenerations]),
         (.movedPromise, [.promiseStaysBehind]),

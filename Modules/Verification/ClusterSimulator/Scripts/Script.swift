@@ -42,6 +42,8 @@ package enum Script: String, CaseIterable, Sendable {
     case lateWrite
     /// A drop arrives after its key was written again.
     case lateDrop
+    /// Drops that are not in the index are compacted, and a start reads the whole log (``DropScript``).
+    case unindexedDrops
     /// A disk with a value is restored after that was deleted and reaped, and is read during its revalidation.
     case restoredValue
     /// A clone with a value hears of each generation of the round that reaps it.
@@ -231,6 +233,7 @@ package enum Script: String, CaseIterable, Sendable {
         options.feeds.history = FeedScript.history
         if self == .overflowingJournals { options.feeds.journalByteCount = 256 }
         if self == .failedPull { options.bulkBatches = 0 }
+        if self == .unindexedDrops { options.indexedDropCount = 0 }
         return options
     }
 
@@ -252,6 +255,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .stray: try reaping.leaveStray()
         case .lateWrite: try reaping.delayWrite()
         case .lateDrop: try reaping.delayDrop()
+        case .unindexedDrops: try DropScript(cluster: cluster).run()
         case .restoredValue: try reaping.restoreDeletedValue()
         case .clonedValue: try reaping.cloneDeletedValue()
         case .movedPromise: try atomic.movePromise()

@@ -19,7 +19,7 @@ final class Connections {
     init(in world: World) {
         self.world = world
         laneCount = world.options.shards + 1
-        links = Array(repeating: Link(), count: World.hostLimit * World.hostLimit * laneCount)
+        links = Array(repeating: Link(), count: world.pairCount * laneCount)
     }
 
     /// Returns the link of a directed pair of hosts in a lane.
@@ -31,7 +31,7 @@ final class Connections {
     /// Returns the requesting and the responding host of a link, and its lane.
     func ends(of link: Int) -> (requester: Int, responder: Int, lane: Int) {
         let pair = link / laneCount
-        return (pair / World.hostLimit, pair % World.hostLimit, link % laneCount)
+        return (pair / World.pairStride, pair % World.pairStride, link % laneCount)
     }
 
     /// How long a connection can be silent before its ends close it: three intervals of two seconds, as in production.
@@ -361,7 +361,7 @@ final class Connections {
         for link in links(of: pair) {
             release(link, isAnswer: false)
         }
-        for link in links(of: World.pair(pair % World.hostLimit, pair / World.hostLimit)) {
+        for link in links(of: World.pair(pair % World.pairStride, pair / World.pairStride)) {
             release(link, isAnswer: true)
         }
     }

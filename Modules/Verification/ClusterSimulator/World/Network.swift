@@ -8,19 +8,22 @@ import WireFormat
 final class Network {
     var conditions = NetworkConditions()
     /// The number of faults that block each directed pair.
-    private(set) var blocked = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    private(set) var blocked: [UInt8]
     /// The number of faults that block the datagrams of each directed pair, but not its connections.
-    var blockedDatagrams = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    var blockedDatagrams: [UInt8]
     /// Until when the packets of each directed pair are held back.
-    var cloggedUntil = [Int64](repeating: 0, count: World.hostLimit * World.hostLimit)
+    var cloggedUntil: [Int64]
     /// The number of faults that hold back the control lane of each directed pair, requests and responses.
-    private(set) var stalledControl = [UInt8](repeating: 0, count: World.hostLimit * World.hostLimit)
+    private(set) var stalledControl: [UInt8]
     /// The directed pairs whose first host cannot connect to the second.
     private(set) var refused: [Int] = []
     private unowned let world: World
 
     init(in world: World) {
         self.world = world
+        let none = [UInt8](repeating: 0, count: world.pairCount)
+        (blocked, blockedDatagrams, stalledControl) = (none, none, none)
+        cloggedUntil = none.map(Int64.init)
     }
 
     /// The maximum delay of the heavy tail, in nanoseconds.
@@ -104,14 +107,14 @@ final class Network {
 
     /// Whether a fault blocks packets between two hosts, in either direction.
     func isBlocked(_ pair: Int) -> Bool {
-        blocked[pair] > 0 || blocked[World.pair(pair % World.hostLimit, pair / World.hostLimit)] > 0
+        blocked[pair] > 0 || blocked[World.pair(pair % World.pairStride, pair / World.pairStride)] > 0
     }
 
     /// Blocks all packets of these directed pairs, until they are unblocked as often.
     func block(_ pairs: [Int]) {
         for pair in pairs {
             blocked[pair] += 1
-            let (from, to) = (pair / World.hostLimit, pair % World.hostLimit)
+            let (from, to) = (pair / World.pairStride, pair % World.pairStride)
             // If one direction is silent, both ends notice it.
             for pair in [pair, World.pair(to, from)] { world.connections.fallSilent(pair) }
         }

@@ -39,7 +39,7 @@ struct Trace {
         case .finish: note(12, at: host, now)
         case .request(let request, _): note(11, at: host, now, request.key)
         case .list(let request, _): note(16 &+ request.cursor << 8, at: host, now, request.prefix)
-        case .commit(let order, _): note(14 &+ order.token.changes[0].member.low << 8, at: host, now)
+        case .commit(let order, _): note(14 &+ (order.token.changes.first?.member.low ?? 0) << 8, at: host, now)
         }
         printer?("\(Instant(nanoseconds: now)) host \(host.index) < \(event)")
     }

@@ -28,7 +28,9 @@ extension World {
         weight: UInt32 = Member.standardWeight
     ) throws(StorageFailure) {
         let index = hosts.count
-        guard index < Self.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else { return }
+        guard index < options.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else {
+            return
+        }
         let host = SimulatedHost(
             index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
         host.weight = weight
@@ -51,7 +53,9 @@ extension World {
     /// Adds a host with a copy of another host's disk: its durable data and its identity.
     func addClone(of host: SimulatedHost, seed: UInt64) {
         let index = hosts.count
-        guard index < Self.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else { return }
+        guard index < options.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else {
+            return
+        }
         let clone = SimulatedHost(index: index, id: host.id, address: address, seed: seed)
         clone.replaceDisk(with: host.fileSystem.image())
         clone.isClone = true
@@ -68,11 +72,15 @@ extension World {
         on host: SimulatedHost, joining invitation: Invitation?, replacing other: (id: NodeID, isAlive: Bool)? = nil
     ) throws(StorageFailure) {
         directory.hostOfNode[host.id] = host.index
-        let record = Member(
+        var record = Member(
             id: host.id, name: "host-\(host.index)", host: host.address.host, port: host.address.port,
             zone: options.zones > 0 ? "zone-\(host.index % options.zones)" : "", weight: host.weight,
             state: invitation == nil ? .up : host.isWaiting ? .waiting : .joining,
             holdings: invitation == nil ? .all(of: ring.partitions) : .none(of: ring.partitions))
+        if invitation == nil, options.balancesTables {
+            record.softwareVersion = Member.ownSoftwareVersion
+            record.chooseBalancedTables()
+        }
         var membership = invitation?.membership ?? Membership()
         membership.enroll(record)
         directory.enrolled[host.id] = membership[host.id]
@@ -114,6 +122,7 @@ extension World {
         log.segmentByteCount = 1 << 16
         log.preallocationByteCount = 4 << 10
         log.largeBatchByteCount = 1 << 10
+        log.indexedDropCount = options.indexedDropCount
         log.reservedByteCount = options.diskReserve
         log.shrink = { ObjectStore.shrunk($1, in: $0, endedBy: $2) }
         let engine = try LogEngine(

@@ -18,8 +18,10 @@ import WireFormat
 /// numbers from seeded generators.
 final class World {
     static let cluster = "simulated"
-    /// The maximum number of hosts, including those that join during a run.
+    /// The maximum number of hosts of a run with faults, including those that join during it.
     static let hostLimit = 16
+    /// The maximum number of hosts of any world.
+    static let pairStride: Int = 128
     /// The time on the wall clocks at the beginning, in milliseconds since 1970.
     static let firstWall: Int64 = 1_700_000_000_000
 
@@ -64,7 +66,9 @@ final class World {
     /// The indices of the hosts with a running node.
     var running: [Int] { hosts.indices.filter { hosts[$0].node != nil } }
 
-    static func pair(_ from: Int, _ to: Int) -> Int { from * hostLimit + to }
+    static func pair(_ from: Int, _ to: Int) -> Int { from * pairStride + to }
+
+    var pairCount: Int { options.hostLimit * Self.pairStride }
 
     /// Schedules an event after some nanoseconds.
     func after(_ nanoseconds: Int64, _ event: consuming WorldEvent) {

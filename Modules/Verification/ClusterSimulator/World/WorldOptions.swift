@@ -62,6 +62,11 @@ public struct WorldOptions: Sendable {
     var whenFull: WhenFull = .refuse
     var indexByteLimit: Int?
     var diskReserve: Int = World.diskReserve
+    /// The drops that a store keeps in its index.
+    var indexedDropCount: Int = LogEngine.Configuration().indexedDropCount
+    /// Whether the founder chooses to balance the tables, as it does since release 0.7.
+    var balancesTables: Bool = false
+    var hostLimit: Int = World.hostLimit
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.

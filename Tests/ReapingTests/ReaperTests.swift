@@ -1,0 +1,25 @@
+import ReplicaHandoff
+import StateMachines
+import Testing
+
+@testable import Reaping
+
+@Suite struct ReaperTests {
+    @Test(arguments: [(1, 20), (50, 100)])
+    func `the rest after a search grows with the store`(millions: Int, seconds: Int) throws {
+        var configuration = ReapConfiguration()
+        configuration.scanLimit = 1_000_000
+        var reaper = Reaper(configuration: configuration)
+        var effects = Effects<TransferEffect>()
+        reaper.receive(.viewChanged(view), at: .zero, into: &effects)
+        for _ in 0..<2 {
+            let now = try #require(reaper.nextDeadline)
+            reaper.expire(at: now, into: &effects)
+            for page in 0...millions {
+                guard case .store(_, let ticket)? = effects.takeAll().first else { throw CancellationError() }
+                reaper.receive(.stored(ticket, .scanned([], next: page < millions ? 1 : nil)), at: now, into: &effects)
+            }
+            #expect(reaper.nextDeadline == now.advanced(by: .seconds(seconds)))
+        }
+    }
+}
