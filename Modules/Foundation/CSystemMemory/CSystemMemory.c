@@ -34,15 +34,15 @@ void toystore_free_region(void *start, size_t byteCount) {
 #ifdef __GLIBC__
 #include <malloc.h>
 
-void toystore_return_blocks(int byteCount) {
+void toystore_return_blocks(int byteCount, int keptByteCount) {
     // Setting the threshold once fixes it. Otherwise it grows whenever such a block is freed, up to 32 MiB.
     mallopt(M_MMAP_THRESHOLD, byteCount);
     // That also fixes this one at 128 KiB, so that the heap would shrink and grow again for each batch of a transfer.
-    mallopt(M_TRIM_THRESHOLD, 8 * byteCount);
+    mallopt(M_TRIM_THRESHOLD, keptByteCount);
 }
 
 void toystore_trim_heap(void) { malloc_trim(0); }
 #else
-void toystore_return_blocks(int byteCount) { (void)byteCount; }
+void toystore_return_blocks(int byteCount, int keptByteCount) { (void)byteCount, (void)keptByteCount; }
 void toystore_trim_heap(void) {}
 #endif

@@ -31,8 +31,6 @@ public struct Daemon: Sendable {
 
     /// Runs until a signal, or until `toystore leave` stops it; throws if the node cannot start, or has to stop.
     public func run() async throws {
-        // Without this, the process would keep the memory that answers to slow clients took.
-        toystore_return_blocks(512 << 10)
         let openFiles = DescriptorLimit.raise()
         if openFiles < 4096 {
             log.logger.warning(
@@ -48,6 +46,8 @@ public struct Daemon: Sendable {
         var configuration = configuration
         configuration.server.tracing.tracer = tracing.tracer
         configuration.server.ownsProcess = true
+        // Without this, the process would keep the memory that answers to slow clients, or a large delete, took.
+        toystore_return_blocks(512 << 10, Int32(min(configuration.server.lowestMemoryLimit / 256, 4 << 20)))
         if let exporter = tracing.exporter {
             await group.addServiceUnlessShutdown(.init(service: exporter, serviceName: "OTLP"))
         }

@@ -4,8 +4,9 @@
 #include <stddef.h>
 
 /// Makes the allocator return each block of at least byteCount bytes to the system as soon as it is freed (glibc's
-/// mallopt, which Swift's Glibc module does not export). Does nothing with another C library.
-void toystore_return_blocks(int byteCount);
+/// mallopt, which Swift's Glibc module does not export). Each thread's heap keeps at most keptByteCount free bytes at
+/// its end, which toystore_trim_heap does not reach. Does nothing with another C library.
+void toystore_return_blocks(int byteCount, int keptByteCount);
 
 /// Returns the allocator's free pages to the system (glibc's malloc_trim). Does nothing with another C library.
 void toystore_trim_heap(void);

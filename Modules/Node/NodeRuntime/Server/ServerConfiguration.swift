@@ -211,9 +211,12 @@ extension ServerConfiguration {
     /// The limits on the memory of the process as they are now, or `nil` if they are not the node's.
     var memory: ProcessMemory? { ownsProcess || memoryLimit != nil ? ProcessMemory(given: memoryLimit) : nil }
 
+    /// The lowest of these limits in bytes, or `Int.max`.
+    package var lowestMemoryLimit: Int { memory?.limit?.byteCount ?? .max }
+
     package var databaseLimits: DatabaseLimits {
         DatabaseLimits(valueBytes: min(valueByteLimit, Self.atomicValueSizes.upperBound), time: scriptTimeLimit).raised(
-            valueBytes: atomicValueByteLimit, time: atomicTimeLimit, memory: memory?.limit?.byteCount ?? .max)
+            valueBytes: atomicValueByteLimit, time: atomicTimeLimit, memory: lowestMemoryLimit)
     }
 
     /// Returns the size of one kind of clients' buffers: the usual one, or less if the node has little memory.
