@@ -98,6 +98,43 @@ import VirtualDisk
         #expect(try log.segments.allSatisfy { $0 > number })
     }
 
+    @Test func `a start keeps a drop that waits for the segment before its key's next value`() throws {
+        let first = try KeyedLog { $0.indexedDropCount = 0 }
+        let key = numberedKeys(0..<1)
+        try first.set(key + numberedKeys(1..<10))
+        while try first.segments.last == 1 { try first.set(numberedKeys(10..<11)) }
+        try first.set(key, valueCount: nil)
+        try first.set(key)
+        try #require(try first.segments == [1, 2])
+        first.disk.endProcess()
+        #expect(try KeyedLog(on: first.disk).engine.catalog.withLock { $0.totals.unindexedBytes } > 0)
+    }
+
+    @Test func `a start beside damage keeps all drops in the index`() throws {
+        let first = try KeyedLog()
+        try first.set(numberedKeys(0..<200))
+        try first.set(numberedKeys(0..<20), valueCount: nil)
+        try first.set(numberedKeys(200..<300))
+        try first.damage(numberedKeys(100..<101)[0])
+        first.disk.endProcess()
+        let log = try KeyedLog(on: first.disk) { $0.indexedDropCount = 0 }
+        #expect(log.engine.catalog.withLock { $0.entryCount - $0.recordCount } == 20)
+    }
+
+    @Test func `a segment that is nearly all garbage passes on its unindexed drops`() throws {
+        let (log, keys) = (try KeyedLog { $0.indexedDropCount = 0 }, numberedKeys(0..<26))
+        for key in keys[..<24] + repeatElement(keys[25], count: 4) { try log.set([key], valueCount: 560) }
+        try log.set([keys[0]], valueCount: nil)
+        try log.set([keys[24]], valueCount: 0)
+        let number = try #require(try log.segments.last)
+        for _ in 0..<100 { try log.set([keys[25]], valueCount: 560) }
+        try log.compact()
+        let remaining = try log.segments
+        try #require(remaining.first == 1 && !remaining.contains(number), "\(remaining)")
+        log.disk.endProcess()
+        #expect(try KeyedLog(on: log.disk).reader.listing() == Array(keys[1...]))
+    }
+
     @Test func `a start does not gather the drops in its index`() throws {
         let first = try log(keys: 2000)
         try first.set(numberedKeys(0..<600), valueCount: nil)
@@ -240,5 +277,16 @@ import VirtualDisk
         log.engine.catalog.withLock { $0.segments[3].liveBytes = 0 }
         try log.set(numberedKeys(4990..<4991), valueCount: 0)
         #expect(try !log.engine.compactStep(budget: 1).hasMore && log.segments.contains(4))
+    }
+
+    @Test func `the search is repeated at once if the disk is nearly full`() throws {
+        let engine = try log(keys: 5000).engine
+        let choice = CompactionChoice(
+            configuration: engine.configuration, active: engine.catalog.withLock { $0.segments.last?.number },
+            free: 1 << 20, isShort: true, isIdle: false, reserve: engine.reserve)
+        var planner = CompactionPlanner()
+        #expect(engine.catalog.withLock { planner.segment(by: choice, in: &$0, awaited: nil) } == nil)
+        engine.catalog.withLock { $0.segments[3].liveBytes = 0 }
+        #expect(engine.catalog.withLock { planner.segment(by: choice, in: &$0, awaited: nil) } == 4)
     }
 }

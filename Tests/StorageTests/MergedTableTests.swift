@@ -48,6 +48,29 @@ import VirtualDisk
         _ = try first.restarted().reads(listing: keys)
     }
 
+    @Test func `a start that finds damage removes the merged tables`() throws {
+        let (first, keys) = try log(segments: 60)
+        try #require(try !mergedFiles(of: first).isEmpty)
+        try first.damage(keys[5])
+        first.disk.endProcess()
+        let log = try KeyedLog(on: first.disk)
+        _ = try? log.reader.listing()
+        #expect(try mergedFiles(of: log).isEmpty)
+    }
+
+    @Test func `the segment that is being written is not merged`() throws {
+        let (log, keys) = (try KeyedLog(), numberedKeys(0..<400))
+        var count = 0
+        while try log.segments.last != 0x1f {
+            try log.set([keys[count]], valueCount: 700)
+            count += 1
+        }
+        log.reader.buildKeyTables(byteLimit: .max)
+        _ = try log.reads(listing: Array(keys[..<count]))
+        try log.set([keys[count]])
+        _ = try log.reads(listing: Array(keys[...count]))
+    }
+
     @Test func `the table of another store is not believed`() throws {
         let (other, _) = try log(segments: 60)
         let (log, keys) = (try KeyedLog { $0.seed = 9 }, numberedKeys(0..<600, prefix: "own/"))

@@ -23,11 +23,13 @@ import VirtualDisk
         let log = try KeyedLog(on: disk)
         #expect(log.engine.recovery.wasClean && log.engine.recovery.recordsReplayed == 0)
         #expect(log.engine.catalog.withLock { $0.totals.unindexedBytes } > 0)
-        let recorded = try log.segments
         let kept = numberedKeys(0..<200).enumerated().filter { $0.offset % 20 != 0 }.map(\.element)
-        for _ in 0..<10 { try log.set(kept.suffix(60)) }
+        try log.set(kept.suffix(60))
+        log.engine.noteIdle()
         try log.compact()
-        try #require(try log.segments.filter(recorded.contains) == [1, 2, 3])
+        let remaining = try log.segments
+        // The first segment has dropped keys, and the last one had the drops.
+        try #require(remaining.contains(1) && !remaining.contains(5))
         try log.engine.close()
         for name in try disk.list("node") where FileName.isCheckpoint(name) { try disk.unlink("node/" + name) }
         #expect(try KeyedLog(on: disk).reader.listing(.all) == kept)

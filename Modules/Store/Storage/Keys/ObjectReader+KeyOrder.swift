@@ -22,7 +22,8 @@ extension ObjectReader {
     /// Returns the first keys of a range whose tokens are wanted: `limit` of them, and the deleted ones in between.
     /// It leaves out the closed keys.
     ///
-    /// It reads no record, and takes O(log segments + keys). Throws ``StorageFailure/busy`` while many tables are missing.
+    /// It reads no record, and takes O(log segments + keys). Throws ``StorageFailure/busy`` while many tables are
+    /// missing.
     package func keys(
         in range: KeyRange, isReversed: Bool, limit: Int, where isWanted: (_ token: UInt64) -> Bool
     ) throws(StorageFailure) -> OrderedKeys {

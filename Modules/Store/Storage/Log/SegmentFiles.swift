@@ -61,7 +61,7 @@ final class SegmentFiles: Sendable {
     private let fileSystem: any FileSystem
     private let directory: String
     /// Those with an open file, the one that was opened first at the front.
-    private let open: Mutex<ArraySlice<Shared>> = Mutex([])
+    private let open: Mutex<[Shared]> = Mutex([])
 
     init(on fileSystem: any FileSystem, in directory: String, limit: Int) {
         self.fileSystem = fileSystem
