@@ -29,6 +29,8 @@ struct DropScript {
 
         try reap(keys[2])
         try keys[2].write(ScriptedKey.value)
+        // This start has room for the drop, and then replaces it with the new value.
+        host.indexedDropCount = 16
         try replayLog()
         try reap(keys[2])
         try check(keys[2])

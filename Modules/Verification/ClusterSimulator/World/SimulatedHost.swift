@@ -60,6 +60,8 @@ final class SimulatedHost {
     var commitFactor: Int64 = 1
     /// The length of generations from its next start on, if that differs from the other hosts.
     var generationTime: Duration?
+    /// In place of the world's number.
+    var indexedDropCount: Int?
     /// Its `--evict-after` from its next start on, as a multiple of the cluster's; 0 for never.
     var evictionFactor: Int = 1
     /// Whether new commits wait, as if a sync did not return. The first event afterwards begins one.

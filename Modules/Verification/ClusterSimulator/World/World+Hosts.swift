@@ -122,7 +122,7 @@ extension World {
         log.segmentByteCount = 1 << 16
         log.preallocationByteCount = 4 << 10
         log.largeBatchByteCount = 1 << 10
-        log.indexedDropCount = options.indexedDropCount
+        log.indexedDropCount = host.indexedDropCount ?? options.indexedDropCount
         log.reservedByteCount = options.diskReserve
         log.shrink = { ObjectStore.shrunk($1, in: $0, endedBy: $2) }
         let engine = try LogEngine(
