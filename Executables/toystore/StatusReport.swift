@@ -67,7 +67,7 @@ struct StatusReport {
         let known: [String] = present.sorted { $0.name < $1.name }.compactMap { member in
             member.freeBytes.map { "\(member.name) \(Quantity.bytes(UInt64(clamping: $0)))" }
         }
-        return known.isEmpty ? "" : "free on disk: \(known.joined(separator: ", "))\n"
+        return known.isEmpty ? "" : "free on disk, beside the reserve: \(known.joined(separator: ", "))\n"
     }
 
     private var notes: String { (status.notes ?? []).map { $0 + "\n" }.joined() }

@@ -59,7 +59,7 @@ import Testing
         try await StoringNode.run(json: status.json) { node in
             let wide = await node.toystore("status", "--wide")
             #expect(wide.text.contains("  left  ") && wide.text.contains(#/  VERSION  ZONE  ID\n/#))
-            #expect(wide.text.contains("\nfree on disk: ann 3.0 GiB\n"))
+            #expect(wide.text.contains("\nfree on disk, beside the reserve: ann 3.0 GiB\n"))
             #expect(wide.text.contains("\nepoch 9: the same at nodes that agree on the members"))
             let checked = await node.toystore("status", "--check")
             #expect(checked.status == .no && checked.text.hasPrefix("cluster toys"))
