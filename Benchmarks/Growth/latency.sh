@@ -4,20 +4,19 @@
 # measure_latency NAME WARMUP COMMAND…: prints a row for an open loop while a command runs.
 measure_latency() {
     local cpu generator began
-    "${mixed[@]}" --rate "$rate" --seed "$RANDOM" --warmup "$2s" --duration 1800s >load.json 2>load.log &
+    "${mixed[@]}" --rate "$rate" --seed "$RANDOM" --warmup "$2" --duration 1800s >load.json 2>load.log &
     generator=$!
     started+=("$generator")
     sleep 0.3
     cpu=$(cpu_milliseconds "${!pids[@]}") began=$EPOCHREALTIME
     "${@:3}"
     cpu="($(cpu_milliseconds "${!pids[@]}") - $cpu) / 1000"
-    kill -INT "$generator"
-    wait "$generator"
+    { kill -INT "$generator" && wait "$generator"; } || fail "the load has failed" load.log
     jq -r --arg name "$1" "($EPOCHREALTIME - $began) as \$seconds |"'
         def worse(f): [.operations[].latency | f] | max / 100 | round / 10;
         [$name, ($seconds | round), worse(.p50), worse(.p99), worse(.p999),
             ([.unsent, .operations[].failures[]] | add), ('"$cpu"' / $seconds * 100 | round / 100)]
-        | "| \(join(" | ")) |"' load.json || fail "the load has failed" load.log
+        | "| \(join(" | ")) |"' load.json
 }
 
 join_fourth() {
@@ -42,28 +41,29 @@ latency() {
     begin_with 3 1
     # Clients use the two nodes that stay.
     mixed=("${load[@]::7}" --keys "$1")
-    "${mixed[@]}" --mix get --w all --in-flight 64 --warmup 1ms --duration 100ms | jq -e '.unwrittenKeys == 0' >/dev/null ||
-        fail "not all keys were written" n1.log
+    "${mixed[@]}" --mix get --w all --in-flight 64 --warmup 1ms --duration 100ms 2>load.log |
+        jq -e '.unwrittenKeys == 0' >/dev/null || fail "not all keys were written" load.log
     mixed+=(--no-preload)
-    rate=${RATE:-$("${mixed[@]}" --duration 5s | jq '[.operations[].perSecond] | add / 3 | floor')}
+    rate=${RATE:-$("${mixed[@]}" --duration 5s 2>load.log | jq '[.operations[].perSecond] | add / 3 | floor')}
     start_waiting 4
     sync
     echo $'\n'"$rate requests a second"$'\n'
     printf '| phase | seconds | p50, ms | p99, ms | p99.9, ms | failed | cores |\n|---|---|---|---|---|---|---|\n'
-    measure_latency "at rest" 0.3 keep_waiting 20
-    measure_latency "a join" 0.3 join_fourth
+    measure_latency "at rest" 300ms keep_waiting 20
+    measure_latency "a join" 300ms join_fourth
     # The member stops when it has left.
     unset 'pids[4]'
-    measure_latency "a leave 5 s after it" 0.3 leave_fourth
+    measure_latency "a leave 5 s after it" 300ms leave_fourth
     toystore wait >wait.log 2>&1 || fail "the cluster does not settle" wait.log
     before=$(copied_bytes)
     while [[ $(copied_bytes) == "$before" ]]; do
-        "${mixed[@]}" --mix put --seed "$RANDOM" --warmup 1ms --duration 1s >/dev/null || fail "overwrites have failed"
+        "${mixed[@]}" --mix put --seed "$RANDOM" --warmup 1ms --duration 1s >load.log 2>&1 ||
+            fail "overwrites have failed" load.log
     done
     before=$(copied_bytes)
-    measure_latency "a compaction" 0.3 keep_waiting 20
+    measure_latency "a compaction" 300ms keep_waiting 20
     [[ $(copied_bytes) != "$before" ]] || fail "the compaction has ended before its measurement"
     third=${pids[3]}
     unset 'pids[3]'
-    measure_latency "a kill, after its first second" 1.3 kill_and_wait "$third"
+    measure_latency "a kill, after its first second" 1300ms kill_and_wait "$third"
 }

@@ -1,4 +1,4 @@
-# The part `store` of run. Sourced, not run.
+# The parts `store` and `segments` of run. Sourced, not run.
 # shellcheck disable=SC2154,SC2034 # cluster.sh has the variables.
 
 metric() { curl -sf "$(url "$1" /metrics)" | awk -v name="$2" '$1 == name { printf "%.0f\n", $2 }'; }
@@ -38,6 +38,8 @@ list_keys() {
     done | curl -sf -K - | jq -se "length == $1"
 }
 
+listing_milliseconds() { list_keys 10 >/dev/null && jq -n "$(cpu_of list_keys 1000) / 1000"; }
+
 await_quiet() {
     SECONDS=0
     while (($(cpu_of keep_waiting 5) > 250)); do :; done
@@ -65,6 +67,8 @@ join_second() {
 }
 
 large_store() {
+    # A listing begins a feed, which would keep the tombstones for a quarter of an hour.
+    local -x TOYSTORE_FEED_HISTORY=1s
     local began operation
     remove_cluster
     seeds=() asked=(1) keys=$1
@@ -76,7 +80,7 @@ large_store() {
     # The node builds its key tables meanwhile.
     await_quiet
     size_row 1 "at rest"
-    figure_row "a listing of ten keys" "$(jq -n "$(list_keys 10 >/dev/null; cpu_of list_keys 1000) / 1000") ms of CPU"
+    figure_row "a listing of ten keys" "$(listing_milliseconds) ms of CPU"
     for operation in get put; do
         for _ in 1 2 3; do send "$operation" --connections 64 --warmup 0.5 --seconds 2; done >figures
         figure_row "a $operation" "$(jq -s 'map(.microseconds) | sort | .[1] | round' figures) µs of CPU"
@@ -94,4 +98,16 @@ large_store() {
     timed_start "the start after it"
     delete_tenth
     join_second
+}
+
+# A segment has a quarter of the reserve, and so about 63 of these values.
+many_segments() {
+    local -x TOYSTORE_DISK_RESERVE=4MiB
+    local listing idle files
+    begin_with 1 1
+    keys=$(($1 * 63))
+    send put --fill --bytes 16384 --connections 4 --depth 4 >/dev/null
+    await_quiet
+    listing=$(listing_milliseconds) idle=$(cpu_of keep_waiting 30) files=("/proc/${pids[1]}/fd"/*)
+    echo "$(keys=1000 measure "$(metric 1 toystore_storage_segments)" 64) $listing | $idle | ${#files[@]} |"
 }
