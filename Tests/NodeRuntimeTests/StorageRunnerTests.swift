@@ -431,7 +431,12 @@ struct StorageRunnerTests {
             _ = storage.submit([write(1, bytes: 2000)], from: RecordingShard())
             // The maintenance after the first of these tasks is done before the second.
             _ = await finish(storage)
-            if isIdle { storage.tick() }
+            for _ in 0..<(isIdle ? 2 : 0) {
+                // The first check finds that there were writes.
+                #expect(try !isThere())
+                storage.tick()
+                _ = await finish(storage)
+            }
             _ = await finish(storage)
             #expect(try isThere())
             await storage.close()

@@ -1,4 +1,5 @@
 import ReplicaHandoff
+import Ring
 import StateMachines
 import Testing
 
@@ -21,5 +22,21 @@ import Testing
             }
             #expect(reaper.nextDeadline == now.advanced(by: .seconds(seconds)))
         }
+    }
+
+    @Test func `a page with tombstones counts for the rest too`() throws {
+        var configuration = ReapConfiguration()
+        configuration.scanLimit = 50_000_000
+        var reaper = Reaper(configuration: configuration)
+        var effects = Effects<TransferEffect>()
+        let alone = TransferView(
+            own: nodes[0], epoch: .zero, partitionCount: 2, members: nodes, isReachable: { $0 == nodes[0] },
+            replicas: { _ in (nodes, nodes) })
+        reaper.receive(.viewChanged(alone), at: .zero, into: &effects)
+        let now = try #require(reaper.nextDeadline)
+        reaper.expire(at: now, into: &effects)
+        guard case .store(_, let ticket)? = effects.takeAll().first else { throw CancellationError() }
+        reaper.receive(.stored(ticket, .scanned(entries, next: 1)), at: now, into: &effects)
+        #expect(reaper.rest == .seconds(100))
     }
 }

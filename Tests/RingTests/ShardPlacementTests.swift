@@ -81,15 +81,19 @@ import Testing
             moved += zip(before, after).map { Set($1).subtracting($0).count }.reduce(0, +)
             needed += after.joined().count { $0 == members[count].id }
         }
-        print("MOVES", count, Double(moved) / Double(needed))
-        #expect(moved <= 2 * needed)
+        #expect(Double(moved) <= Double(needed) * (1 + Double(count) / 16))
     }
 
-    @Test func `the owners are those that other builds compute`() {
+    @Test func `the owners are those that other builds compute`() throws {
         var bytes = ByteBuffer()
-        let ring = HashRing(Membership(members(20, zones: 4, seed: 1)), configuration: .standard)
-        for partition in ring.partitions { for id in ring.ownerIDs(of: partition) { bytes.writeNodeID(id) } }
-        #expect(Murmur3.hash128(bytes).0 == 0)
+        for seed: UInt64 in 1...12 {
+            var members = members(5 + 2 * Int(seed), zones: 1 + Int(seed % 4), seed: seed)
+            for index in members.indices where seed > 4 { members[index].weight = [25, 100, 400][index % 3] }
+            let ring = HashRing(
+                Membership(members), configuration: try makeConfiguration(seed % 2 == 0 ? 128 : 1024, 3))
+            for partition in ring.partitions { for id in ring.ownerIDs(of: partition) { bytes.writeNodeID(id) } }
+        }
+        #expect(Murmur3.hash128(bytes).0 == 12_730_365_144_640_771_749)
     }
 
     @Test func `an upgrade moves nothing, and a member of an earlier release suspends the choice`() {

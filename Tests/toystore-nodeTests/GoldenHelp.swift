@@ -91,8 +91,8 @@ let goldenHelp = """
       --transfer-rate <size|unlimited>
                               The maximum bytes per second for each of these: pulling partitions,
                               handing them off, hints, repairs. (default: unlimited)
-      --transfer-floor <size> The minimum bytes per second for transfers at a busy node. Above it,
-                              they get a quarter of the time. (default: 2MiB)
+      --transfer-floor <size> The minimum bytes per second for transfers at a busy node. Above it, they
+                              get a quarter of the time. (default: 2MiB)
       --compare-every <duration>
                               The time within which the node compares its copies with every other
                               owner, and repairs them. (default: 1m)
