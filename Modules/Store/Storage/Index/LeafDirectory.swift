@@ -26,7 +26,7 @@ struct LeafDirectory: ~Copyable {
 
     /// Each begins with the same token as its first leaf.
     private(set) var branches: [TreeNode]
-    private var leaves = PackedBlocks<TreeNode>(capacityLimit: branchCapacity)
+    private var leaves = PackedBlocks<TreeNode>(capacityLimit: branchCapacity, step: 32)
 
     init(_ leaf: TreeNode) {
         branches = [TreeNode(first: leaf.first, block: leaves.allocate(for: 1), count: 1)]

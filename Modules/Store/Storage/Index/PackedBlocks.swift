@@ -10,7 +10,7 @@ struct PackedBlock: Equatable {
     var capacity: Int { (Int(region) &+ 1) &* Int(step) }
 }
 
-/// Memory for many small arrays, in blocks of eight sizes.
+/// Memory for many small arrays, in blocks of a few sizes.
 ///
 /// The system's allocator would leave holes: the arrays grow and shrink all the time, and it keeps what one thread has
 /// freed from the others. Here the blocks of each size lie side by side in one region, the last one fills the place of
@@ -24,7 +24,7 @@ struct PackedBlocks<Element: BitwiseCopyable & Sendable>: ~Copyable, @unchecked 
 
         /// Changes the size to a little more than `used` bytes.
         mutating func resize(for used: Int) {
-            let newByteCount = used + used / 32 + min(used, 16 << 10)
+            let newByteCount = used + used / 64 + min(used, 16 << 10)
             guard let moved = toystore_resize_region(start, byteCount, newByteCount) else {
                 precondition(newByteCount < byteCount, "there is no memory for \(newByteCount) bytes of the index")
                 return
@@ -34,13 +34,14 @@ struct PackedBlocks<Element: BitwiseCopyable & Sendable>: ~Copyable, @unchecked 
         }
     }
 
-    private var regions = [Region](repeating: Region(), count: 8)
+    private var regions: [Region]
     /// The difference between two capacities.
     private let step: Int
 
-    /// Creates memory whose largest blocks have this capacity, a multiple of 8.
-    init(capacityLimit: Int) {
-        step = capacityLimit / 8
+    /// Creates memory whose largest blocks have this capacity, a multiple of the step.
+    init(capacityLimit: Int, step: Int) {
+        self.step = step
+        regions = [Region](repeating: Region(), count: capacityLimit / step)
     }
 
     deinit {
@@ -59,10 +60,9 @@ struct PackedBlocks<Element: BitwiseCopyable & Sendable>: ~Copyable, @unchecked 
         return start + Int(block.number) &* block.capacity
     }
 
-    /// Returns whether a block should be replaced by a smaller one. That takes more than a step of spare room, so that
-    /// an array which loses an element and gets another one does not move back and forth.
+    /// Returns whether a smaller block would do. Any further tolerance would keep all that a few deletes free.
     func isTooLarge(_ block: PackedBlock, for count: Int) -> Bool {
-        block.capacity - count > step + 1
+        count > 0 && block.capacity - count >= step
     }
 
     // MARK: - Elements
@@ -112,7 +112,7 @@ struct PackedBlocks<Element: BitwiseCopyable & Sendable>: ~Copyable, @unchecked 
         if last != block { self[block].update(from: self[last], count: block.capacity) }
         regions[region].blockCount -= 1
         let used = usedByteCount(beside: block)
-        if regions[region].byteCount > used + used / 16 + (40 << 10) { regions[region].resize(for: max(used, 4 << 10)) }
+        if regions[region].byteCount > used + used / 32 + (40 << 10) { regions[region].resize(for: max(used, 4 << 10)) }
         return last == block ? nil : last
     }
 

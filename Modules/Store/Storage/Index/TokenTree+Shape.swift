@@ -1,6 +1,6 @@
 /// The growth, splitting and joining of leaves.
 ///
-/// Leaves grow and shrink by 8 entries. They are split at 64, or left full if entries are inserted in order, as at a
+/// Leaves grow and shrink by 4 entries. They are split at 64, or left full if entries are inserted in order, as at a
 /// start from a checkpoint.
 extension TokenTree {
     static let leafCapacity = 64

@@ -39,7 +39,7 @@ struct TokenTree: ~Copyable {
     var entries: PackedBlocks<Entry>
 
     init() {
-        var entries = PackedBlocks<Entry>(capacityLimit: Self.leafCapacity)
+        var entries = PackedBlocks<Entry>(capacityLimit: Self.leafCapacity, step: 4)
         leaves = LeafDirectory(TreeNode(first: 0, block: entries.allocate(for: 1), count: 0))
         self.entries = entries
     }
