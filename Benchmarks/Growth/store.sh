@@ -69,7 +69,7 @@ join_second() {
 large_store() {
     # A listing begins a feed, which would keep the tombstones for a quarter of an hour.
     local -x TOYSTORE_FEED_HISTORY=1s
-    local began operation
+    local began operation count
     remove_cluster
     seeds=() asked=(1) keys=$1
     start_large 1
@@ -81,13 +81,13 @@ large_store() {
     await_quiet
     size_row 1 "at rest"
     figure_row "a listing of ten keys" "$(listing_milliseconds) ms of CPU"
-    for operation in get put; do
-        for _ in 1 2 3; do send "$operation" --connections 64 --warmup 0.5 --seconds 2; done >figures
-        figure_row "a $operation" "$(jq -s 'map(.microseconds) | sort | .[1] | round' figures) µs of CPU"
+    # A few keys stay in the page cache.
+    for count in "$keys" 10000; do
+        for operation in get put; do
+            for _ in 1 2 3; do keys=$count send "$operation" --connections 64 --warmup 1 --seconds 2; done >figures
+            figure_row "a $operation among $count keys" "$(jq -s 'map(.microseconds) | sort | .[1] | round' figures) µs of CPU"
+        done
     done
-    # The same few keys again and again are in the page cache.
-    for _ in 1 2 3; do keys=10000 send get --connections 64 --warmup 1 --seconds 2; done >figures
-    figure_row "a get from the page cache" "$(jq -s 'map(.microseconds) | sort | .[1] | round' figures) µs of CPU"
     await_quiet
     figure_row "idle" "$(cpu_of keep_waiting 60) ms of CPU in a minute"
     resp $((ports[1] + 2)) "SET expiring-"{1..5000}" x EX 86400" >/dev/null
