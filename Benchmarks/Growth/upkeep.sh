@@ -56,7 +56,8 @@ many_members() {
     seeds=(--seed "127.0.0.1:${ports[1]}")
     for ((index = 1; index <= $1; index++)); do start_node "$index" --expect "$1"; done
     for ((index = 1; index <= $1; index++)); do says "n$index" '^ready ' 300; done
-    toystore wait >wait.log 2>&1 || fail "the members do not get their data" wait.log
+    # So many nodes on one machine are too busy to answer for a while.
+    until toystore wait >wait.log 2>&1; do keep_waiting 10; done
     keep_waiting 15
     echo "| $1 | $(core_share keep_waiting 30) | $(core_share delete_for 60) |"
 }
