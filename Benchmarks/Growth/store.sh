@@ -100,7 +100,7 @@ large_store() {
     join_second
 }
 
-# A segment has a quarter of the reserve, and so about 63 of these values.
+# A segment has a quarter of the reserve, and so at most 63 of these values.
 many_segments() {
     local -x TOYSTORE_DISK_RESERVE=4MiB
     local listing idle files
