@@ -82,6 +82,46 @@ private final class Tended {
         #expect(sweeps(reaching: 3, until: 80) == ["sweep 60100"])
     }
 
+    private func large(deadBytes: Int? = 0, copy: GroupInspection.Copy = .whole) -> GroupInspection {
+        GroupInspection(hasHead: true, hasPages: true, bulk: .init(deadBytes: deadBytes, sweepBytes: 100), copy: copy)
+    }
+
+    private func passes(until seconds: Int) -> [String] { node.run(until: seconds).filter { !$0.hasPrefix("visit") } }
+
+    @Test func `a large group is scrubbed every hour and swept every day, whatever restarts`() {
+        node.inspection = large()
+        #expect(passes(until: 100) == [])
+        node.tell(.placed([Tended.group: [2]]))
+        #expect(passes(until: 3700) == ["scrub 3600000"])
+        node.tell(.placed([:]))
+        node.run(until: 8000)
+        node.tell(.placed([Tended.group: [2]]))
+        #expect(passes(until: 11_000) == ["scrub 10800000"])
+        #expect(passes(until: 100_000).count { $0.hasPrefix("sweep") } == 1)
+    }
+
+    @Test func `a large group is swept whenever enough further bytes are dead`() {
+        let sweeps = [nil, 100, 101, 101, 201, 50, 151].enumerated().map { step, dead in
+            node.inspection = large(deadBytes: dead)
+            return passes(until: 10 * (step + 1)).count
+        }
+        #expect(sweeps == [0, 0, 1, 0, 0, 0, 1])
+    }
+
+    @Test func `a large group is scrubbed if the own store has damage, or stays behind`() {
+        node.inspection = large(copy: .behind)
+        #expect(passes(until: 25) == [])
+        node.inspection = large()
+        #expect(passes(until: 40) == [])
+        node.inspection = large(copy: .behind)
+        #expect(passes(until: 100) == ["scrub 75000"])
+        node.tell(.placed([Tended.group: [2]]))
+        node.inspection = large()
+        #expect(passes(until: 120) == ["scrub 100000"])
+        node.inspection = large(copy: .doubted)
+        #expect(passes(until: 200) == ["scrub 125000"])
+    }
+
     @Test func `pages that return without their head are swept`() {
         node.inspection = GroupInspection(hasHead: false)
         #expect(node.run(until: 20) == [])

@@ -45,6 +45,8 @@ package struct GroupLimits: Sendable {
     package var comparisonSteps: Int = 256
     /// The rewritten pages that an archive pin may keep, or half of its size if that is more.
     package var archivePinBytes: Int = 256 << 20
+    /// The size from which a group is read in full only for a reason, and not after each restart of a member.
+    package var largeBytes: Int = 256 << 10
 
     /// The unit of the times below. They are counted in ticks, so that a node which was paused does not blame others.
     package var tick: Duration = .milliseconds(250)

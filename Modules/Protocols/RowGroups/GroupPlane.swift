@@ -45,6 +45,15 @@ package struct GroupPlane: StateMachine {
         slots[name].flatMap { groups[$0]?.runner.sweeper.setback }
     }
 
+    /// Returns what is known of a group whose pages take this much of the node's store; `nil` if it is small.
+    package func bulk(of name: ByteBuffer, storedBytes: Int) -> GroupInspection.Bulk? {
+        guard storedBytes >= context.limits.largeBytes else { return nil }
+        let named: Int? = slots[name].flatMap { groups[$0]?.runner.namedBytes }
+        return GroupInspection.Bulk(
+            deadBytes: named.map { max(storedBytes - $0, 0) },
+            sweepBytes: max(storedBytes / 8, context.limits.largeBytes / 2))
+    }
+
     package mutating func receive(
         _ event: consuming GroupEvent, at now: Instant, into effects: inout Effects<GroupEffect>
     ) {

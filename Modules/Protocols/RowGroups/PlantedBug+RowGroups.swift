@@ -73,6 +73,10 @@ extension PlantedBug {
     package static var upkeepFailsSilently: PlantedBug { PlantedBug() }
     /// The dead pages of a replica that returns stay until the hourly sweep.
     package static var returnBringsNoSweep: PlantedBug { PlantedBug() }
+    /// The dead pages of a large group stay until the daily sweep, however many they are.
+    package static var deadPagesAreNotWeighed: PlantedBug { PlantedBug() }
+    /// A store that has given up damaged pages takes their group for whole, so a restart ends the alarm.
+    package static var lossLeavesNoRecord: PlantedBug { PlantedBug() }
     /// A runner takes a group whose head is lost for an empty one.
     package static var lostHeadIsEmpty: PlantedBug { PlantedBug() }
     /// A lost page is given up together with the newer rows that the pages above it have.

@@ -6,11 +6,14 @@ import Storage
 
 extension GroupInspection {
     /// Inspects a group in a node's index and view. It does not wait for the disk.
-    package init(of group: ByteBuffer, in reader: ObjectReader, under view: ClusterView, sweepFailure: GroupFailure?) {
+    package init(of group: ByteBuffer, in reader: ObjectReader, under view: ClusterView, by plane: GroupPlane) {
         let head = GroupKeys.standard.head(of: group)
+        let isBehind = KeptRecords.exist(ofHead: view.ring.tokenSpace.token(of: head).value, in: reader)
         self.init(
             hasHead: reader.hasHead(of: group, in: view), hasPages: reader.hasPages(beside: head, in: view),
-            reachableReplicas: view.runners(forHead: head).count, sweepFailure: sweepFailure)
+            reachableReplicas: view.runners(forHead: head).count, sweepFailure: plane.sweepFailure(of: group),
+            bulk: plane.bulk(of: group, storedBytes: reader.usage(of: ClosedKeys.tokens(withPrefix: head)).bytes),
+            copy: reader.damagedRecords > 0 || reader.isSuspended ? .doubted : isBehind ? .behind : .whole)
     }
 }
 

@@ -1,4 +1,6 @@
 import Causality
+import Hashing
+import Ring
 import RowGroups
 import StateMachines
 import Storage
@@ -32,7 +34,7 @@ struct GroupKeepers {
     }
 
     /// Whether a commit has work to do, even without operations.
-    var needsCommit: Bool { (!due.isEmpty || !released.isEmpty) && store.failing == nil }
+    var needsCommit: Bool { (!due.isEmpty || !released.isEmpty || store.mayHaveLostPages) && store.failing == nil }
 
     /// Lets the next commit go on with the checks, and give up what has no room any more.
     mutating func tick() {
@@ -56,12 +58,20 @@ struct GroupKeepers {
                 if wasKeeping, effect == .keepNothing { abandoned.append(String(buffer: local.stored.name)) }
             }
         }
+        if exchange(&store.mayHaveLostPages, with: false) { noteLoss() }
         due.removeAll(keepingCapacity: true)
         budget = Self.batchBudget
         while let head = released.last, KeptRecords(ofHead: head, in: store).dropPages(limit: Self.dropLimit) {
             released.removeLast()
         }
         return abandoned
+    }
+
+    private mutating func noteLoss() {
+        for key in store.headKeys where !store.reader.entries(of: store.tokenSpace.token(of: key).value).isEmpty {
+            guard let index = index(ofKey: key) else { continue }
+            for effect in groups[index].keeper.noteLoss() { carryOut(effect, in: groups[index].local) }
+        }
     }
 
     private mutating func note(_ change: GroupChanges.Change, of key: ByteBuffer) {

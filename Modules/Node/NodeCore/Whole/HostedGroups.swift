@@ -53,7 +53,7 @@ package final class HostedGroups {
     package func takeOutcomes() -> [(outcome: GroupOutcome, client: UInt64)] { exchange(&outcomes, with: []) }
 
     package func inspect(_ group: ByteBuffer) -> GroupInspection {
-        GroupInspection(of: group, in: node.reader, under: node.view, sweepFailure: plane.sweepFailure(of: group))
+        GroupInspection(of: group, in: node.reader, under: node.view, by: plane)
     }
 
     func post(_ event: GroupEvent) { node.inbox.emit(.group(event)) }

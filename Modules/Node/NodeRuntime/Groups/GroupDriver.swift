@@ -156,8 +156,7 @@ final class GroupDriver: @unchecked Sendable {
             for result in results { plane.receive(.ran(result), at: now, into: &effects) }
         case .inspect(let group):
             nextChangeReports[group] = nil
-            let inspection = GroupInspection(
-                of: group, in: control.storage.reader, under: view, sweepFailure: plane.sweepFailure(of: group))
+            let inspection = GroupInspection(of: group, in: control.storage.reader, under: view, by: plane)
             upkeep.receive(.inspected(inspection, group: group))
         case .view(let next):
             view = next

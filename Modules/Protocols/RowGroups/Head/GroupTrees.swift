@@ -30,6 +30,11 @@ struct GroupTrees: Equatable, Sendable {
     var outputs: Page = Page()
 
     var tops: [PageReference] { ([root, outputs] + copies.map(\.root)).flatMap(\.children).compactMap(\.reference) }
+    /// About the size of all their pages. A plain pin counts as if it shared none.
+    var byteCount: Int {
+        copies.reduce(root.byteCount + outputs.byteCount) { $0 + ($1.record?.rewrittenBytes ?? $1.root.byteCount) }
+    }
+
     var pins: [Copy] { copies.filter { $0.pinnedVersion != nil } }
 
     var snapshotPins: [SnapshotPin] {

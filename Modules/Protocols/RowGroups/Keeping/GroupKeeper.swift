@@ -87,6 +87,13 @@ package struct GroupKeeper {
     /// Notes that the batch drops a page because the group has other owners.
     package mutating func noteHandover() { isHandingOver = true }
 
+    /// Returns what has to join a batch after which the store may lack any page. Later batches check that.
+    package mutating func noteLoss() -> [Effect] {
+        guard state == .whole, top != nil, !PlantedBug.lossLeavesNoRecord.isPlanted else { return [] }
+        (state, wholeTop, check, isChecking) = (.keepingNothing, nil, WholenessCheck(trusting: nil), true)
+        return [.keepNothing]
+    }
+
     /// Returns what has to join the batch. It checks at most `budget` further inner pages.
     package mutating func decide(in group: some LocalGroup, budget: Int) -> [Effect] {
         guard state != .whole || top != wholeTop || !deleted.isEmpty || isHandingOver else { return [] }

@@ -38,6 +38,9 @@ struct GroupRunner {
     var isIdle: Bool { commit == nil && load.jobs == 0 && sweeper.isIdle }
     var nextDeadline: Instant? { commit == nil ? room.alarm.orEarlier(endOfDeferral).orEarlier(hold.end) : nil }
 
+    /// The size of the pages that the known head names.
+    var namedBytes: Int? { known.map { $0.head?.trees.byteCount ?? 0 } }
+
     /// Whether it has to stay even without work, to end archive pins that nobody uses any more.
     var watchesArchivePins: Bool {
         isPreferred && known?.archivePins.isEmpty == false && !PlantedBug.stoppedArchiveKeepsPins.isPlanted
@@ -193,7 +196,7 @@ struct GroupRunner {
             // that to the others, or their sweeps would cause each other for ever.
             if let head = current.head, !ended.batch.jobs.isEmpty, !head.sessions.all.isEmpty, !head.trees.tops.isEmpty
             {
-                sweeper.requestFullSweep()
+                sweepLeftovers(context.limits)
             }
         case .failed(let failure, let isCertain):
             if failure.kind == .full {
@@ -214,9 +217,14 @@ struct GroupRunner {
                 sweeper.note(failure)
                 sweeper.postpone()
             }
-            if !isCertain { sweeper.requestFullSweep() }
+            if !isCertain { sweepLeftovers(context.limits) }
         }
-        if !ended.writtenPages.isEmpty { sweeper.requestFullSweep() }
+        if !ended.writtenPages.isEmpty { sweepLeftovers(context.limits) }
+    }
+
+    /// Has a few dead pages removed. In a large group, they wait until the upkeep finds enough for a full sweep.
+    private mutating func sweepLeftovers(_ limits: GroupLimits) {
+        if namedBytes ?? 0 < limits.largeBytes || owners.shortage != nil { sweeper.requestFullSweep() }
     }
 
     private mutating func adopt(_ proposal: BatchResult.Proposal, of batch: GroupBatch, _ context: inout GroupContext) {

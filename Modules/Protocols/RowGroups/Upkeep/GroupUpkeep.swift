@@ -19,12 +19,12 @@ package struct GroupUpkeep: StateMachine {
 
         let name: ByteBuffer
         var sweeps: SweepSchedule
+        var scrub: ScrubProgress
         var nextVisit: Instant = .zero
         var phase: Phase = .resting
         /// `nil` if another node runs it.
         var placement: [UInt64]?
         var hasHead: Bool = false
-        var scrub: ScrubProgress = ScrubProgress()
         /// Never iterated.
         var streaks: [UpkeepTrouble.Chore: FailureStreak] = [:]
 
@@ -77,10 +77,12 @@ package struct GroupUpkeep: StateMachine {
     package init(of names: [ByteBuffer], every intervals: Intervals = Intervals(), at now: Instant) {
         self.intervals = intervals
         places = Dictionary(uniqueKeysWithValues: zip(names, names.indices))
-        // The sweeps are spread over their interval.
+        // The sweeps and the scrubs are spread over their intervals.
         groups = names.enumerated().map { place, name in
-            let first = now.advanced(by: intervals.sweep * (names.count - place) / names.count)
-            return Group(name: name, sweeps: SweepSchedule(first: first))
+            let first: (Duration) -> Instant = { now.advanced(by: $0 * (names.count - place) / names.count) }
+            return Group(
+                name: name, sweeps: SweepSchedule(first: first(intervals.sweep), place: place),
+                scrub: ScrubProgress(first: first(ScrubProgress.interval)))
         }
         scrub = .pausing(until: now.advanced(by: Self.scrubPauses.upperBound))
     }
@@ -152,6 +154,7 @@ package struct GroupUpkeep: StateMachine {
     }
 
     private mutating func move(_ place: Int, to placement: [UInt64]?, at now: Instant) {
+        if groups[place].placement == nil, placement != nil { groups[place].scrub.noteTakeover(at: now) }
         let hasMoved = exchange(&groups[place].placement, with: placement) != placement
         if hasMoved {
             groups[place].scrub.noteMove()
@@ -166,6 +169,7 @@ package struct GroupUpkeep: StateMachine {
         of place: Int, after inspection: GroupInspection, at now: Instant, into effects: inout Effects<UpkeepEffect>
     ) {
         groups[place].hasHead = inspection.hasHead
+        groups[place].scrub.note(inspection, at: now)
         groups[place].note(inspection.sweepFailure, of: .sweep, at: now)
         let isSweepDue = groups[place].sweeps.takeSweep(after: inspection, every: intervals.sweep, at: now)
         if isSweepDue, groups[place].placement != nil { effects.emit(.sweep(group: groups[place].name)) }

@@ -7,21 +7,43 @@ struct ScrubProgress {
     private static let restFactor: Int = 9
     private static let longestRest: Duration = .seconds(86_400)
     private static let retryDelay: Duration = .seconds(3)
+    /// How long the own copy of a large group may be behind, before the missing pages are looked for.
+    private static let catchUpTime: Duration = .seconds(30)
 
     /// Whether rows were found to be lost. Only a pass that has read all rows since then clears it.
     private(set) var isDamaged: Bool = false
     /// The time from which the next step may begin.
-    private(set) var due: Instant = .zero
+    private(set) var due: Instant
     private var passBegan: Instant = .zero
     private var cursor: ByteBuffer = ByteBuffer()
     /// Whether rows that the current pass has read may have been lost since.
     private var isOutdated: Bool = false
+    /// Whether the group is small, or the own store may lack a page. No page is lost while that store has all.
+    private var followsMoves: Bool = false
+    private var behindSince: Instant?
 
-    /// Notes that copies may have been given up, or that the group has got another runner.
+    init(first: Instant) { due = first }
+
+    /// Notes that copies may have been given up.
     mutating func noteMove() {
-        isOutdated = true
-        due = .zero
+        if followsMoves || isDamaged { beginAgain() }
     }
+
+    /// Notes that this node has become the runner. It leaves out the passes that were due before.
+    mutating func noteTakeover(at now: Instant) {
+        (followsMoves, behindSince) = (false, nil)
+        guard due < now, cursor.readableBytes == 0, !isDamaged else { return }
+        due = due.advanced(by: Self.interval * (due.nanoseconds(to: now) / Self.interval.nanoseconds + 1))
+    }
+
+    mutating func note(_ inspection: GroupInspection, at now: Instant) {
+        behindSince = inspection.copy == .behind ? behindSince ?? now : nil
+        let staysBehind = behindSince.map { $0.advanced(by: Self.catchUpTime) <= now } == true
+        let follows = inspection.bulk == nil || inspection.copy == .doubted || staysBehind
+        if !exchange(&followsMoves, with: follows), follows { beginAgain() }
+    }
+
+    private mutating func beginAgain() { (isOutdated, due) = (true, .zero) }
 
     /// Notes that another program has needed a lost page.
     mutating func noteDamage() {

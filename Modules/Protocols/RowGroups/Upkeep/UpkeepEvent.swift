@@ -32,16 +32,41 @@ package typealias VisitResult = Result<Duration?, GroupFailure>
 
 /// What a node knows of a group by itself.
 package struct GroupInspection: Sendable {
+    /// The pages of a large group.
+    package struct Bulk: Sendable {
+        /// About the size of those that the head does not name; `nil` if the runner has not read the head.
+        let deadBytes: Int?
+        /// The size of the dead pages that are worth a full sweep.
+        let sweepBytes: Int
+    }
+
+    /// Whether the node's own store has all pages of its head.
+    package enum Copy: Sendable {
+        case whole
+        /// Its keeper has a record. That is usual for a moment, and after an absence.
+        case behind
+        /// The store has damage, or may have lost records.
+        case doubted
+    }
+
     let hasHead: Bool
     let hasPages: Bool
     let reachableReplicas: Int
     let sweepFailure: GroupFailure?
+    /// `nil` if the group is small.
+    let bulk: Bulk?
+    let copy: Copy
 
-    package init(hasHead: Bool, hasPages: Bool = false, reachableReplicas: Int = 0, sweepFailure: GroupFailure? = nil) {
+    package init(
+        hasHead: Bool, hasPages: Bool = false, reachableReplicas: Int = 0, sweepFailure: GroupFailure? = nil,
+        bulk: Bulk? = nil, copy: Copy = .whole
+    ) {
         self.hasHead = hasHead
         self.hasPages = hasPages
         self.reachableReplicas = reachableReplicas
         self.sweepFailure = sweepFailure
+        self.bulk = bulk
+        self.copy = copy
     }
 }
 

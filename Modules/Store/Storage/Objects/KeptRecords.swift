@@ -33,6 +33,11 @@ package struct KeptRecords {
         return heads.sorted().map { (token: $0, key: keys[$0]) }
     }
 
+    /// Returns whether the index has a record for a head. It does not wait for the disk.
+    package static func exist(ofHead token: UInt64, in reader: ObjectReader) -> Bool {
+        reader.page(of: .meta, tokens: token...token, limit: 16).entries.contains { $0.isDeleted && $0.hash == token }
+    }
+
     /// Returns the bytes of a committed record. Any thread that may wait for the disk can call it.
     package static func value(token: UInt64, key: ByteBuffer, in reader: ObjectReader) throws(StorageFailure)
         -> ByteBuffer?

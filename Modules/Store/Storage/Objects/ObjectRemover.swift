@@ -37,7 +37,9 @@ struct ObjectRemover {
 
     /// Drops the damaged pages that the copies of the other holders have not replaced. If those have discarded a page,
     /// nothing else ever would. A damaged head stays, because it shows that its group is not empty.
-    func dropUnrestoredPages(in batch: inout Batch) {
+    /// Returns whether there were any.
+    func dropUnrestoredPages(in batch: inout Batch) -> Bool {
+        var hasDropped = false
         for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] where !headTokens.contains(token) {
             let entries = reader.entries(of: token)
             // A bad sector may have become readable again.
@@ -48,7 +50,9 @@ struct ObjectRemover {
             // Without its key, it may have been the head of an unknown group, with a vote.
             if key == nil { reader.countForgetting() }
             batch.drop(unreadable: entries[0])
+            hasDropped = true
         }
+        return hasDropped
     }
 
     /// Calls `body` for the record with this hash, unless the batch changes it. Drops one that cannot be read.

@@ -53,6 +53,11 @@ public final class ObjectStore {
     /// Reads objects on any thread.
     public let reader: ObjectReader
 
+    /// The keys that ``noteHeads(_:)`` has named.
+    package private(set) var headKeys: [ByteBuffer] = []
+    /// Whether ``forgetLoss()`` has given up records that may be pages. The keepers of groups reset it.
+    package var mayHaveLostPages: Bool = false
+
     private let engine: any StorageEngine
     private let identity: IdentityFile
     private let configuration: Configuration
@@ -433,13 +438,15 @@ public final class ObjectStore {
     /// Notes that the missing records have been recovered or given up. The next commit drops the pages of groups
     /// that are still damaged.
     public func forgetLoss() throws(StorageFailure) {
-        if !reader.isComplete { reader.countForgetting() }
+        let wasComplete = reader.isComplete
+        if !wasComplete { reader.countForgetting() }
         try engine.forgetLoss()
-        remover.dropUnrestoredPages(in: &batch)
+        if remover.dropUnrestoredPages(in: &batch) || !wasComplete { mayHaveLostPages = true }
     }
 
     /// Names the heads of groups, so that ``forgetLoss()`` takes none for a page if its key is damaged too.
     package func noteHeads(_ keys: [ByteBuffer]) {
+        headKeys = keys
         remover.headTokens = Set(keys.map { tokenSpace.token(of: $0).value })
     }
 

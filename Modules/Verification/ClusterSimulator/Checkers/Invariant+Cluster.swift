@@ -20,6 +20,7 @@ extension Invariant {
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,
         .delaysAreOutlasted, .absenceCostsNoSpace, .wholeStateIsKept, .pinsKnowTheChanges, .pinsYieldToClients,
+        .restartsCostWhatChanged,
     ]
     static let ofTables: [Invariant] = [
         .tablesAreSerializable, .repetitionsCountOnce, .firstTriesCount, .indexesEqualTables, .tablesLeaveNothing,
@@ -192,6 +193,8 @@ extension Invariant {
         "delaysAreOutlasted", "waiters outlast an outage, and all commands a runner that is at work")
     package static let absenceCostsNoSpace: Invariant = Invariant(
         "absenceCostsNoSpace", "while a member is away, the others' stores do not grow with the writes to a group")
+    package static let restartsCostWhatChanged: Invariant = Invariant(
+        "restartsCostWhatChanged", "the restart of a member does not make the cluster read a large group that is idle")
     package static let tablesAreSerializable: Invariant = Invariant(
         "tablesAreSerializable", "transactions, writes and reads of items and indexes are strictly serializable")
     package static let repetitionsCountOnce: Invariant = Invariant(

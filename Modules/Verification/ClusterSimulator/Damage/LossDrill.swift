@@ -43,6 +43,14 @@ struct LossDrill {
             let stream = cluster.logs.isEmpty ? nil : try DamagedStream(of: user, in: cluster)
             cluster.run(for: 10)
             try cluster.loseRecords(of: [Self.database, group.name])
+            // Damage in a large group waits for the next reader.
+            for name in [Self.database, group.name] {
+                _ = execute(ScrubProgram.request(from: .init()).program, on: name)
+            }
+            try awaitReports()
+            // By then, the stores have given up their damaged pages.
+            cluster.run(for: 20)
+            try cluster.restart()
             try awaitReports()
             try clearDatabase()
             if group == .catalogue { try acceptLoss() } else { try keepWhatIsLeft() }

@@ -18,12 +18,15 @@ final class LossyCluster: TableCluster {
     let logs: [TableGroup]
     private(set) lazy var nodes: TableNodes = TableNodes(in: self, seed: generator.next())
     private(set) lazy var upkeep: UpkeepNodes = makeUpkeep()
+    /// Whether every group counts as too large to be scrubbed without a reason.
+    private let areGroupsLarge: Bool
     private var generator: SeededGenerator
     private var steps: [(() -> Void)?] = []
     private var calls: [((GroupOutcome) -> Void)?] = []
 
     init(logs: [TableGroup], seed: UInt64) {
         self.logs = logs
+        areGroupsLarge = seed % 3 == 1
         generator = SeededGenerator(seed: seed)
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         // Comparisons and reaping have no part in this, and take most of the time.
@@ -41,6 +44,7 @@ final class LossyCluster: TableCluster {
         limits.headBytes = 512
         limits.pageBytes = 512
         limits.sweepTicks = 8
+        if areGroupsLarge { limits.largeBytes = 0 }
         world.groups = HostedGroups.Configuration(keys: .standard, limits: limits) { [unowned self] group in
             { program, rows throws(GroupFailure) in try self.interpret(program, on: rows, of: group) }
         }
@@ -67,7 +71,10 @@ final class LossyCluster: TableCluster {
 
     /// Restarts all nodes with a flipped bit in each copy of some records of each group: a page, the head, or both.
     func loseRecords(of groups: [ByteBuffer]) throws(Violation) {
-        let keys: [ByteBuffer] = groups.flatMap { drawRecords(of: $0) }
+        try restart(damaging: groups.flatMap { drawRecords(of: $0) })
+    }
+
+    func restart(damaging keys: [ByteBuffer] = []) throws(Violation) {
         for host in world.hosts {
             try scripted.starting { try host.node?.close() }
             world.end(host, by: .kill)

@@ -12,20 +12,27 @@ final class OverwrittenGroup {
     private static let name: ByteBuffer = ByteBuffer(string: "overwritten")
     private static let head: ByteBuffer = GroupKeys.standard.head(of: name)
 
+    /// How often the upkeep has asked for a full sweep or a scrub.
+    private(set) var passCount: Int = 0
     private let cluster: ScriptedCluster
+    private let valueBytes: Int
     /// By the index of the host. Never iterated.
     private var upkeeps: [Int: (life: UInt32, machine: GroupUpkeep)] = [:]
     private var writeCount: Int = 0
 
     /// Lets the nodes run the group. Call it before they start.
-    init(in cluster: ScriptedCluster) {
+    init(in cluster: ScriptedCluster, valueBytes: Int = 64) {
         self.cluster = cluster
+        self.valueBytes = valueBytes
         var limits = GroupLimits()
-        limits.headBytes = 64
-        limits.pageBytes = 256
+        limits.headBytes = valueBytes
+        limits.pageBytes = 4 * valueBytes
+        limits.largeBytes = 16 * max(valueBytes, 4096)
         limits.leaseTicks = 40
-        // A program is the new value of the row with its first byte. An empty one removes all rows.
+        // A program is the new value of the row with its first byte. An empty one removes all rows, and one of a
+        // single byte does nothing.
         let interpreter: GroupInterpreter = { program, rows throws(GroupFailure) in
+            if program.readableBytes == 1 { return ProgramEnd(program) }
             if let key = program.getSlice(at: program.readerIndex, length: 1) {
                 try rows.set(key, to: program)
             } else {
@@ -49,12 +56,18 @@ final class OverwrittenGroup {
         for _ in 0..<count {
             writeCount += 1
             var program = ByteBuffer(integer: UInt8(writeCount * 13 % Self.rowCount))
-            program.writeRepeatingByte(UInt8(writeCount % 251), count: 64)
+            program.writeRepeatingByte(UInt8(writeCount % 251), count: valueBytes)
             try complete(program, at: host)
         }
     }
 
     func clear(at host: SimulatedHost) throws(Violation) { try complete(ByteBuffer(), at: host) }
+
+    /// Lets the runner read the head, as a visit of the upkeep does.
+    func visit(at host: SimulatedHost) throws(Violation) { try complete(ByteBuffer(integer: UInt8.min), at: host) }
+
+    /// Returns the size of all that a host stores.
+    func storedBytes(at host: SimulatedHost) -> Int { host.node?.reader.usage(of: 0...UInt64.max).bytes ?? 0 }
 
     func pause(seconds: Int) {
         for _ in 0..<seconds { pass(milliseconds: 1000) }
@@ -107,8 +120,11 @@ final class OverwrittenGroup {
                 case .inspect(let group):
                     upkeep.receive(.inspected(groups.inspect(group), group: group), at: now, into: &effects)
                 case .visit(let group): upkeep.receive(.visited(.success(nil), group: group), at: now, into: &effects)
-                case .sweep(let group): cluster.send(.sweepIsDue(group: group), to: host)
-                case .scrub, .report: break
+                case .sweep(let group):
+                    passCount += 1
+                    cluster.send(.sweepIsDue(group: group), to: host)
+                case .scrub: passCount += 1
+                case .report: break
                 }
             }
         }

@@ -204,6 +204,7 @@ enum PlantedBugList {
                 .returnBringsNoSweep,
             ]
         ),
+        (.largeGroup, [.deadPagesAreNotWeighed]),
         (.lastDisk, [.keptPagesAreDeleted, .topPageCountsAsWhole, .restartForgetsKeptState]),
         (
             .tables,
@@ -223,7 +224,13 @@ enum PlantedBugList {
         (.lateFence, [.newerWriterLeavesFence]),
         (.triggers, [.triggerSavesBeforeDelivery, .triggerSkipsFailedItem, .triggerOverwritesPosition]),
         (.shardSettings, [.laterTableChoosesShards, .nodeUsesOwnShardCount]),
-        (.loss, [.lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion]),
+        (
+            .loss,
+            [
+                .lostHeadIsEmpty, .gapTakesNewerRows, .lossNeedsNoConsent, .lossKeepsIndexes, .damageBlocksDeletion,
+                .lossLeavesNoRecord,
+            ]
+        ),
         (.streams, [.seriesLeavesOneNote]),
         (
             .streamRaces,

@@ -114,6 +114,8 @@ package enum Script: String, CaseIterable, Sendable {
     case groups
     /// A member is away while a group is overwritten many times (``AbsenceDrill``).
     case absence
+    /// The owners of a large group restart, and one misses many writes (``LargeGroupDrill``).
+    case largeGroup
     /// Two disks are lost while the third member is behind (``LastDiskDrill``).
     case lastDisk
     /// Tables and databases on ideal groups, with stalls and dead coordinators (``TableDrill``).
@@ -179,6 +181,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .load: LoadDrill(seed: seed).run()
         case .groups: GroupDrill(seed: seed).run()
         case .absence: AbsenceDrill(seed: seed).run()
+        case .largeGroup: LargeGroupDrill(seed: seed).run()
         case .lastDisk: LastDiskDrill(seed: seed).run()
         case .tables: TableDrill(seed: seed).run()
         case .lateFence: FenceScript().run()
@@ -281,7 +284,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
-            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth:
+            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup:
             break
         }
     }
