@@ -24,6 +24,8 @@ struct CompactionChoice {
     let isShort: Bool
     let isIdle: Bool
     let reserve: SpaceReserve
+    /// Whether half of the disk is free, so that a longer log is worth the copies that it saves.
+    var isRoomy: Bool = false
     /// The segments before this one are from before the store has last shrunk.
     var shrunkenBefore: UInt32 = 0
 
@@ -77,7 +79,8 @@ struct CompactionChoice {
         // Older segments go first, because drops in later ones wait for them.
         if let oldest { return oldest }
         if shortCount > Self.shortSegmentLimit, let shortest { return shortest.number }
-        guard isShort || Double(total) > configuration.compactionThreshold * Double(live) else { return nil }
+        let threshold: Double = isRoomy ? configuration.roomyThreshold : configuration.compactionThreshold
+        guard isShort || Double(total) > threshold * Double(live) else { return nil }
         return best?.number ?? expired
     }
 

@@ -73,7 +73,7 @@ extension LogEngine {
         let free = reserve.byteCount > 0 ? freeSpace(&writer) ?? .max : .max
         let choice = CompactionChoice(
             configuration: configuration, active: writer.active?.number, free: free, isShort: writer.isShort,
-            isIdle: writer.isIdle, reserve: reserve)
+            isIdle: writer.isIdle, reserve: reserve, isRoomy: writer.isRoomy)
         var planner = writer.planner
         defer { writer.planner = planner }
         let awaited: ((UInt32) -> Bool)? =

@@ -53,8 +53,9 @@ extension LogEngine {
 
     /// Returns the free bytes of the disk, or `nil` if they are unknown. Notes whether they run short.
     func freeSpace(_ writer: inout Writer) -> Int? {
-        guard let free = try? fileSystem.space(directory).free else { return nil }
-        writer.isShort = free < 2 * reserve.byteCount
-        return free
+        guard let space = try? fileSystem.space(directory) else { return nil }
+        writer.isShort = space.free < 2 * reserve.byteCount
+        writer.isRoomy = space.free > space.total / 2
+        return space.free
     }
 }

@@ -29,8 +29,13 @@ public final class LogEngine: StorageEngine {
         public static let reserveDivisor = 32
         /// The limits of the default reserve, in bytes.
         public static let reserveLimits = 4 << 20...256 << 20
-        /// The ratio of log bytes to live bytes above which compaction works. Must be above 1.
-        public var compactionThreshold = 1.6
+        /// The ratio of log bytes to live bytes above which compaction works. Must be above 1. Unless it is set, the
+        /// ratio is 2.5 while half of the disk is free.
+        public var compactionThreshold = 1.6 {
+            didSet { roomyThreshold = max(compactionThreshold, Self.leastThreshold) }
+        }
+        private(set) var roomyThreshold: Double = 2.5
+        fileprivate static let leastThreshold: Double = 1.05
         /// The seed of the nonces, together with the segment's number and the sequence number. Use a random number if
         /// the stored values come from others: somebody who knows a nonce can make a value that passes for a record.
         public var seed: UInt64 = 0
@@ -100,7 +105,9 @@ public final class LogEngine: StorageEngine {
         configuration.segmentByteCount = min(
             max(configuration.segmentByteCount, 4 << 10), 1 << 30, reserve.segmentLimit ?? .max)
         configuration.preallocationByteCount = max(configuration.preallocationByteCount, 4 << 10)
-        configuration.compactionThreshold = max(configuration.compactionThreshold, 1.05)
+        if configuration.compactionThreshold < Configuration.leastThreshold {
+            configuration.compactionThreshold = Configuration.leastThreshold
+        }
         self.configuration = configuration
         var recovery = Recovery(fileSystem, directory: directory, configuration)
         files = recovery.files
@@ -255,6 +262,8 @@ struct Writer: Sendable {
     /// Whether the free space was less than twice the reserve when it was last measured. Compaction then takes any
     /// gain.
     var isShort = false
+    /// Whether half of the disk was free then.
+    var isRoomy: Bool = false
     /// Whether no batch was appended since ``LogEngine/noteIdle()``.
     var isIdle = false
     /// Whether it is unknown which manifest is on disk, so that further writes might be forgotten.
