@@ -40,7 +40,7 @@ expect 1 "$(requests delete http ok)" '== 5'
 expect 1 "$(requests put http conflict)" '== 1'
 expect 1 "$(requests get http invalid)" '== 1'
 expect '1 2 3' "$(requests get rpc ok)" '== 1'
-# Other nodes have coordinated most of the writes, but each request counts once.
+# All nodes have stored the writes, but each request counts once.
 expect '1 2 3' toystore_requests_total '== 59'
 expect '1 2 3' toystore_request_duration_seconds_count '== 59'
 expect '1 2 3' 'toystore_keys ' '== 75'

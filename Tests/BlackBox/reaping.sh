@@ -11,7 +11,7 @@ prints() { grep -E "$1" <("${@:2}" 2>&1 | tee /dev/stderr); }
 quarantine() { "$toystore" quarantine --node "127.0.0.1:${ports[2]}" "$@"; }
 
 stop_node 3
-# The coordinator stores the hint, so this needs a key of which n2 is the first owner.
+# The coordinator stores the hint. While it catches up, n2 coordinates only keys of which it is the first owner.
 for hinted in hinted{1..100}; do prints ' 1 n2 ' "$toystore" locate "$hinted" &>/dev/null && break; done
 eventually "$toystore" put "$hinted" old --node "127.0.0.1:${ports[2]}"
 eventually prints 'n2 has a hint for n3' "$toystore" explain "$hinted"

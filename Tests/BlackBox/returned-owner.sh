@@ -33,9 +33,11 @@ start n3 --port "${ports[3]}" --data-dir "$folder/n3" "${flags[@]}" "${seed[@]}"
 says n3 '^ready ' 60
 eventually curl -sf -m 5 -X PUT -d x "$keys/first?w=all"
 
+# n3 coordinates the puts that it receives, and the deletes of a third of the keys.
+keys=$(url 3)/v1/kv
 all_are 204 "the deletes" -X DELETE "$keys/deleted[1-20]"
 all_are 204 "the second puts" -X PUT -d new "$keys/put[1-20]"
-exec 3<>"/dev/tcp/127.0.0.1/$((ports[1] + 2))"
+exec 3<>"/dev/tcp/127.0.0.1/$((ports[3] + 2))"
 for key in {1..20}; do
     printf 'SET set%d new\r\n' "$key" >&3
     read -r -t 30 reply <&3

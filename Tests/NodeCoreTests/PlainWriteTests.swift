@@ -137,13 +137,14 @@ import WireFormat
         for host in owners { cluster.hosts[host].isDiskStuck = true }
         var client = 0
         let sent = objectsSent {
-            client = cluster.submit(VirtualCluster.write("cart", "new"), to: owners[1])
+            // The second owner forwards a delete.
+            client = cluster.submit(.put(PutRequest(key: Self.key, content: .tombstone)), to: owners[1])
             cluster.run(.seconds(1))
             for host in owners { cluster.hosts[host].isDiskStuck = false }
             cluster.rest()
         }
         #expect(cluster.answer(to: client)?.failure?.outcome == .unknown && sent.count == 1)
-        #expect(try cluster.get("cart", of: owners[1]).values == ["new", "old"])
+        #expect(try cluster.get("cart", of: owners[1]).values == ["old"])
     }
 
     @Test func `a report that arrives after the response changes nothing`() throws {

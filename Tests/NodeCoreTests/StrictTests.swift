@@ -83,7 +83,8 @@ import Testing
         let cluster = try VirtualCluster.resting(3)
         for index in 0..<6 {
             let key = "key-\(index)"
-            let first = try #require(try cluster.put(key, "first", of: 0).dot)
+            // Writes with a context go to the first owner.
+            let first = try #require(try cluster.put(key, "first", of: 0, seeing: .seen(CausalContext())).dot)
             let coordinator = try #require(
                 try cluster.hosts.firstIndex { host in
                     try IdentityFile.open(in: SimulatedHost.directory, on: host.fileSystem)?.identity.actor
@@ -93,7 +94,8 @@ import Testing
             cluster.rest()
             // The others acknowledge the write, but it is not on the coordinator's disk.
             cluster.hosts[coordinator].isDiskStuck = true
-            let lost = try #require(try cluster.put(key, "second", of: others[0]).dot)
+            let lost = try #require(
+                try cluster.put(key, "second", of: others[0], seeing: .seen(CausalContext([first]))).dot)
             #expect(lost.actor.node == first.actor.node)
             cluster.crash(coordinator)
             cluster.hosts[coordinator].isDiskStuck = false

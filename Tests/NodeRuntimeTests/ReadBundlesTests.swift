@@ -28,18 +28,13 @@ import Testing
             }
         }
         try #require(frames.count == 1)
-        if isSent { try ReadBundles.unpack(reads: frames[0], over: 3, into: &events) }
-        let numbers: [UInt64?] = events.takeAll().map {
-            switch $0 {
-            case .replicaRequest(let read, .connection(3, let id)) where read == reads[Int(id)]: id
-            case .notSent(let call): call.rawValue
-            default: nil
-            }
-        }
-        #expect(numbers == [0, 1, 2, 3, 4])
+        let unsent: [UInt64?] = events.takeAll().map { if case .notSent(let call) = $0 { call.rawValue } else { nil } }
+        #expect(unsent == (isSent ? [] : [0, 1, 2, 3, 4]))
+        let arrived = try ReadBundles.unpack(reads: frames[0])
+        #expect(arrived.map(\.id) == [0, 1, 2, 3, 4] && arrived.map(\.read) == reads)
 
         frames[0].moveWriterIndex(to: frames[0].writerIndex - 1)
-        #expect(throws: DecodingFailure.self) { try ReadBundles.unpack(reads: frames[0], over: 3, into: &events) }
+        #expect(throws: DecodingFailure.self) { try ReadBundles.unpack(reads: frames[0]) }
     }
 
     @Test func `answers share a frame only over one connection`() {

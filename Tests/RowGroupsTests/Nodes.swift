@@ -58,7 +58,7 @@ final class Nodes {
     @discardableResult
     func send(
         _ program: String, at node: Int = 0, patience: Int = 0, outlasts: GroupRequest.Endurance = .nothing,
-        isDeferred: Bool = false
+        isDeferred: Bool = false, suitsAnyOwner: Bool = false
     )
         -> GroupOutcome?
     {
@@ -66,6 +66,7 @@ final class Nodes {
             program: bytes(program), isRead: ["get", "pins"].contains(where: program.hasPrefix),
             patience: .seconds(patience), outlasts: outlasts)
         request.isDeferred = isDeferred
+        request.suitsAnyOwner = suitsAnyOwner
         outcomes.append(nil)
         tell(node, .requested(request, group: group, client: UInt64(outcomes.count - 1)))
         settle()

@@ -8,7 +8,7 @@ import Testing
     private let middle = ByteBuffer(string: "m")
     private let lost = GroupOutcome.notApplied(GroupFailure(.damaged, ""))
     private let down = GroupOutcome.notApplied(GroupFailure(.unavailable, ""))
-    private var progress = ScrubProgress()
+    private var progress = ScrubProgress(first: .zero)
 
     /// Takes a step, and checks where it begins and what holds afterwards.
     private mutating func step(

@@ -16,7 +16,7 @@ import Testing
 
     init() {
         sender.adopt(candidates: [Nodes.id(0), Nodes.id(1)])
-        sender.submit(request, of: 0, &context)
+        sender.submit(PendingRequest(request, of: 0, at: context.now), &context)
         wait()
         answer(.renewed(Batches.ticket))
     }
@@ -66,7 +66,7 @@ import Testing
 
     @Test func `only a request that cannot have been applied ends when it is withdrawn`() {
         answer(Self.interrupted)
-        sender.submit(request, of: 1, &context)
+        sender.submit(PendingRequest(request, of: 1, at: context.now), &context)
         for client: UInt64 in [0, 1] { sender.withdraw(client: client, &context) }
         #expect(wait() == ["not applied: withdrawn"])
         #expect(wait(.seconds(5)) == ["unknown: full"])
@@ -93,13 +93,15 @@ import Testing
     @Test func `a sender returns to the preferred runner after a while`() {
         #expect([Self.interrupted, Self.renewed, Self.done].flatMap(answer).last == "done")
         for _ in 0..<2 * context.limits.silenceTicks { sender.tick(&context) }
-        sender.submit(request, of: 1, &context)
+        sender.submit(PendingRequest(request, of: 1, at: context.now), &context)
         #expect(wait() == ["renew at 0"])
     }
 
     @Test func `a sender has a limited number of requests`() {
         sender.adopt(candidates: [])
-        for client in 1...GroupLimits.requests { sender.submit(request, of: UInt64(client), &context) }
+        for client in 1...GroupLimits.requests {
+            sender.submit(PendingRequest(request, of: UInt64(client), at: context.now), &context)
+        }
         #expect(wait() == ["not applied: busy"])
     }
 

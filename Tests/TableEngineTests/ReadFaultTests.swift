@@ -59,11 +59,11 @@ import Testing
         #expect(node.sent(.read).count == 1)
     }
 
-    @Test func `a scan asks as many shards as may fill its page, and at most sixteen`() throws {
+    @Test func `a scan asks as many shards as may fill its page, and empty ones in three rounds`() throws {
         let node = FaultyNode(shards: 64)
         try node.perform(.scan(limit: 3), at: .read) { _ in rows(2, of: item("p=a")) }
         #expect(node.sent(.read).count == 2)
         try node.perform(.scan())
-        #expect(node.rounds.map(\.count).max() == 16)
+        #expect(node.rounds.map(\.count).suffix(3) == [1, 8, 55])
     }
 }

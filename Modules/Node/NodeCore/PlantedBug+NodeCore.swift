@@ -93,6 +93,16 @@ extension PlantedBug {
     package static var brokenLinkIsIgnored: PlantedBug { PlantedBug() }
     /// The far end of a link that fails in one direction is not told.
     package static var sickNoteIsNotPassedOn: PlantedBug { PlantedBug() }
+    /// A member that is far from most others still coordinates writes.
+    package static var farMemberCoordinates: PlantedBug { PlantedBug() }
+    /// A read asks the owners in their order, however far they are.
+    package static var readIgnoresDistance: PlantedBug { PlantedBug() }
+    /// A member counts as far although all others are as far.
+    package static var distanceIsJudgedAlone: PlantedBug { PlantedBug() }
+    /// The receiving owner answers a put that the key's first owner does not have yet.
+    package static var putPassesFirstOwner: PlantedBug { PlantedBug() }
+    /// The receiving owner goes on coordinating a key that others write at the same time.
+    package static var hotKeyIsNotNoticed: PlantedBug { PlantedBug() }
     /// A node reports a quorum that includes a member which does not vote.
     package static var quorumCountsNonVoters: PlantedBug { PlantedBug() }
     /// The same at a replica, which takes each promise for a key with a value for that of a delete.
@@ -113,9 +123,9 @@ extension PlantedBug {
     package static var listingTakesCursorLate: PlantedBug { PlantedBug() }
     /// A waiting consumer is not woken if a member's journal has overflowed, or the member has come back.
     package static var gapWakesNobody: PlantedBug { PlantedBug() }
-    /// A head that was read lately counts as current as soon as one replica has it.
+    /// A read returns its own copy, which no other replica has confirmed.
     package static var oneReplicaConfirmsHead: PlantedBug { PlantedBug() }
-    /// A replica that sends another copy counts as if it had that head.
+    /// A replica that sends another copy counts as if it had the reader's.
     package static var anyCopyConfirmsHead: PlantedBug { PlantedBug() }
     /// The delete of a page leaves a tombstone, although all members can discard pages.
     package static var deadPageLeavesTombstone: PlantedBug { PlantedBug() }

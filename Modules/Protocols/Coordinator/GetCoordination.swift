@@ -147,6 +147,14 @@ public struct GetCoordination: Sendable {
         return GetStep(ask: asked)
     }
 
+    /// Begins in place of ``begin()``, after enough holders were asked by other means.
+    package mutating func resume(asked holders: PositionSet) {
+        asked = holders
+        reserve = (map.holders & map.reachable) - holders
+        failed = map.holders - map.reachable
+        unreplaced = failed.count
+    }
+
     /// Handles replicas that take longer than usual: asks all others. During a write-back, sends them the result. Does
     /// nothing if there are no others.
     public mutating func hedge() -> GetStep {

@@ -74,6 +74,8 @@ public struct PutCoordination: Sendable {
     private var acknowledged: PositionSet = []
     private var durable: PositionSet = []
     private var failed: PositionSet = []
+    /// An owner whose answer a success waits for, even if the counts are reached.
+    package var awaited: Int?
 
     /// The owners and holders that are replaced, with their fallbacks, at most one pair for each replica. The
     /// coordinator can be a fallback.
@@ -88,6 +90,12 @@ public struct PutCoordination: Sendable {
     }
 
     private var outstanding: PositionSet { sent - acknowledged - failed }
+
+    /// Whether the ``awaited`` owner has yet to answer.
+    package var isAwaiting: Bool { awaited.map { !isPrepared || outstanding.contains($0) } ?? false }
+
+    /// Whether enough replicas have acknowledged.
+    package var hasCounts: Bool { isPrepared && shortfall == nil }
 
     /// The owners and holders that have not acknowledged or, while the object does not exist, those that
     /// cannot be reached.
@@ -152,6 +160,12 @@ public struct PutCoordination: Sendable {
     /// answers to that one decide DW.
     package mutating func acknowledgeBeforeSecondWrite(_ position: Int) -> PutStep {
         acknowledge(position, isDurable: true)
+    }
+
+    /// Goes on without the answer of the ``awaited`` owner.
+    package mutating func stopAwaiting() -> PutStep {
+        awaited = nil
+        return advance()
     }
 
     /// Handles a replica that cannot be reached, or has rejected the write.
@@ -264,7 +278,7 @@ public struct PutCoordination: Sendable {
                     hasReplied = true
                     step.reply = .unavailable(required: required, available: available, .unknown)
                 }
-            } else {
+            } else if !isAwaiting {
                 hasReplied = true
                 step.reply = .written
             }

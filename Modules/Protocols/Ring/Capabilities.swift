@@ -84,6 +84,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let balancedTables: Self = Self(rawValue: 1 << 33)
     /// Belongs to a cluster that has chosen to (``Membership/choosesBalancedTables``). The build does not add it.
     package static let choiceOfBalancedTables: Self = Self(rawValue: 1 << 34)
+    /// Puts far members last, and is a replica of puts that the receiving owner coordinates.
+    package static let shortestWays: Self = Self(rawValue: 1 << 35)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -96,7 +98,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables,
+        .triggerHealth, .balancedTables, .shortestWays,
     ]
 }
 

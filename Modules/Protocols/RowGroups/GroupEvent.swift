@@ -29,8 +29,8 @@ package enum GroupEvent: Sendable {
     case ran(BatchResult)
     /// From now on, this function gives the nodes that can run a group, the best first.
     case placementChanged(@Sendable (_ group: ByteBuffer) -> [NodeID])
-    /// Whether any member of the cluster cannot be reached from now on.
-    case reachChanged(isMemberMissing: Bool)
+    /// Whether any member of the cluster cannot be reached from now on, and whether this node is sick.
+    case reachChanged(isMemberMissing: Bool, isSick: Bool = false)
     /// A group may have pages or sessions that no runner knows of.
     case sweepIsDue(group: ByteBuffer)
 }

@@ -1,27 +1,31 @@
 import StateMachines
 
 /// The groups at one node: for each that is in use, a sender for the node's own clients, and a runner for those senders
-/// that turn to this node. A node can divide its groups among several planes, which share only their cache.
+/// that turn to this node. An owner answers some reads by itself (`OwnerReader`). A node can divide its groups among
+/// several planes, which share only their cache.
 package struct GroupPlane: StateMachine {
     private struct Group {
         let name: ByteBuffer
         var sender: GroupSender
         var runner: GroupRunner = GroupRunner()
+        var reader: OwnerReader = OwnerReader()
         var nextTick: Instant
         /// The ticks since the last request, question or archive pin.
         var idleTicks: Int = 0
 
-        var isIdle: Bool { sender.isIdle && runner.isIdle }
+        var isIdle: Bool { sender.isIdle && runner.isIdle && reader.isIdle }
 
         mutating func adopt(candidates: [NodeID], own: NodeID) {
             sender.adopt(candidates: candidates)
             runner.isPreferred = candidates.first == own
+            reader.isOwner = candidates.contains(own)
         }
     }
 
     private let own: NodeID
     private var context: GroupContext
     private var candidates: @Sendable (ByteBuffer) -> [NodeID] = { _ in [] }
+    private var isSick: Bool = false
     private var groups: SlotTable<Group> = SlotTable(capacity: 4096)
     private var deadlines: DeadlineQueue = DeadlineQueue()
     /// The group of each name, and of each call to the store. Neither is iterated.
@@ -66,9 +70,11 @@ package struct GroupPlane: StateMachine {
         context.now = now
         while let index = deadlines.popExpired(at: now) {
             change(groups.id(at: index)) { group, context in
+                group.reader.endTurn(&context)
                 guard group.nextTick <= now else { return }
                 group.nextTick = now.advanced(by: context.limits.tick)
                 group.idleTicks = group.runner.watchesArchivePins ? 0 : group.idleTicks + 1
+                group.reader.tick(else: &group.sender, &context)
                 group.sender.tick(&context)
                 group.runner.tick(&context)
             }
@@ -83,7 +89,8 @@ package struct GroupPlane: StateMachine {
             guard flaw == nil, let slot = use(name) else {
                 return context.emit(.reply(.notApplied(flaw ?? .busy), client: client))
             }
-            change(slot) { $0.sender.submit(request, of: client, &$1) }
+            let entry = PendingRequest(request, of: client, at: context.now)
+            change(slot) { [isSick] in if isSick || !$0.reader.submit(entry) { $0.sender.submit(entry, &$1) } }
         case .withdrawn(let name, let client):
             change(slots[name]) { $0.sender.withdraw(client: client, &$1) }
         case .asked(let question, let caller):
@@ -95,11 +102,16 @@ package struct GroupPlane: StateMachine {
         case .answered(let answer, let node):
             change(slots[answer.group]) { $0.sender.handle(answer, of: node, &$1) }
         case .stored(let result, let call):
-            change(calls.removeValue(forKey: call)) { $0.runner.handle(result, of: call, &$1) }
+            change(calls.removeValue(forKey: call)) { group, context in
+                if group.reader.handle(result, of: call, else: &group.sender, &context) { return }
+                group.runner.handle(result, of: call, &context)
+            }
+        case .ran(let result) where result.round != nil:
+            change(slots[result.group]) { $0.reader.handle(result, else: &$0.sender, &$1) }
         case .ran(let result):
             change(slots[result.group]) { $0.runner.handle(result, &$1) }
-        case .reachChanged(let isMemberMissing):
-            context.isMemberMissing = isMemberMissing
+        case .reachChanged(let isMemberMissing, let isSick):
+            (context.isMemberMissing, self.isSick) = (isMemberMissing, isSick)
         case .sweepIsDue(let name):
             change(use(name)) { group, _ in group.runner.sweeper.requestFullSweep() }
         case .lost(let node):
@@ -164,6 +176,7 @@ package struct GroupPlane: StateMachine {
             let isOver: Bool = group.idleTicks > 2 * (context.limits.leaseTicks + context.limits.sweepTicks)
             if isOver, group.isIdle { return }
             deadline = group.sender.nextDeadline.orEarlier(group.runner.nextDeadline).orEarlier(group.nextTick)
+                .orEarlier(group.reader.nextDeadline)
         }
         if let deadline { deadlines.set(deadline, for: slot.index) } else { forget(slot) }
     }

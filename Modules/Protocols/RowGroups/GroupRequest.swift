@@ -23,6 +23,9 @@ package struct GroupRequest: Equatable, Sendable {
     /// Whether it waits for a batch that has another reason, up to ``longestDeferral``. All members must have the
     /// capability `sharedCommits`.
     package var isDeferred: Bool = false
+    /// Whether any owner of the group may answer it, if it writes nothing. It can then pass requests that its node has
+    /// sent earlier, and that have no outcome yet.
+    package var suitsAnyOwner: Bool = false
 
     package static let longestWait: Duration = .seconds(10 * 365 * 86_400)
     /// How long beyond its timeout a request that outlasts a busy runner can still begin.

@@ -85,4 +85,10 @@ extension PlantedBug {
     package static var lateFollowerPasses: PlantedBug { PlantedBug() }
     /// Items and the keys of databases expire in a standby.
     package static var standbyExpires: PlantedBug { PlantedBug() }
+    /// A read at an owner shares a read of the head that has begun before it has arrived.
+    package static var readJoinsEarlierRound: PlantedBug { PlantedBug() }
+    /// An owner answers reads from the first head that it has decoded.
+    package static var ownerKeepsItsHead: PlantedBug { PlantedBug() }
+    /// A quick batch takes the pages that are not in memory for lost ones.
+    package static var uncachedPageIsLost: PlantedBug { PlantedBug() }
 }

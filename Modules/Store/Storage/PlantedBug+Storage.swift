@@ -75,4 +75,6 @@ extension PlantedBug {
     package static var discardedPageReturns: PlantedBug { PlantedBug() }
     /// A store remembers too few bits of what it has discarded.
     package static var livePagePassesAsDiscarded: PlantedBug { PlantedBug() }
+    /// A replica reports an atomic write that has replaced a put, whose second write then replaces that in turn.
+    package static var secondWriteUndoesOperation: PlantedBug { PlantedBug() }
 }

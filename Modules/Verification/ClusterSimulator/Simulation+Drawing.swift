@@ -23,6 +23,7 @@ extension Simulation {
         cluster.packetDelay.spread = generator.chance(1, in: 4) ? 20_000_000 : 400_000
         cluster.commitDelay.spread = generator.chance(1, in: 4) ? 30_000_000 : 900_000
         cluster.isHedging = run.seed % 4 != 0
+        if run.seed % 7 == 3 { cluster.remoteness = [0, 10_000_000] }
         cluster.drawBatches(seed: run.seed)
         cluster.drawTaskTimes(seed: run.seed)
         cluster.drawMaintenance(seed: run.seed)

@@ -20,6 +20,7 @@ final class ClusterState {
     var reachability: Reachability
     var publisher: ViewPublisher
     var clocks: MemberClocks
+    var distance: DistanceWatch = DistanceWatch()
     var startup = StartupGuard()
     var exchanges = ExchangeTable()
     var spreading: ChangeSpreading = ChangeSpreading()

@@ -37,13 +37,23 @@ final class Liveness {
         into effects: inout Effects<ControlEffect>
     ) {
         let ring = cluster.view.ring
-        cluster.clocks.read(datagram, from: address, at: now) { ring.index(of: $0) != nil }
+        let sample = cluster.clocks.read(datagram, from: address, at: now) { ring.index(of: $0) != nil }
+        if let sample { measured(sample.roundTrip, to: sample.member, at: now, into: &effects) }
         notices.reportClocks(into: &effects)
         if case .acknowledgement(let sequence, let source, let digest) = datagram.message {
             let own = cluster.membership.epoch.digest
             cluster.splitWatch.heard(digest, from: source, sequence: sequence, own: own, at: now)
         }
         notifyGossip(.received(datagram, from: address), at: now, into: &effects)
+    }
+
+    /// Handles the round trip of a ping, in nanoseconds. A node has one in each period of the gossip protocol.
+    private func measured(_ time: Int64, to node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
+        cluster.distance.record(time, to: node)
+        if let metadata = cluster.distance.review(cluster.view, by: cluster.gossip, at: now) {
+            notifyGossip(.metadataChanged(metadata), at: now, into: &effects)
+        }
+        if cluster.distance.distances != cluster.view.distances { publication.publish(at: now, into: &effects) }
     }
 
     /// Handles that a connection to a node was opened.

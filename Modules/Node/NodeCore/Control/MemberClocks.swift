@@ -48,16 +48,16 @@ struct MemberClocks {
     }
 
     /// Reads the clock of a member from its acknowledgement. Ignores acknowledgements that a helper has forwarded,
-    /// because their travel time is not known.
+    /// because their travel time is not known. Returns the member and its round trip, in nanoseconds.
     mutating func read(
         _ datagram: GossipDatagram, from address: GossipAddress, at now: Instant, isMember: (NodeID) -> Bool
-    ) {
+    ) -> (member: NodeID, roundTrip: Int64)? {
         guard case .acknowledgement(let sequence, let source, _) = datagram.message,
             let index = pings.firstIndex(where: { $0.sequence == sequence && $0.target == source })
-        else { return }
+        else { return nil }
         let ping = pings.remove(at: index)
-        if ping.address == address, isMember(source) {
-            clock.observe(datagram.clock, of: source, sent: ping.sent, received: now)
-        }
+        guard ping.address == address, isMember(source) else { return nil }
+        clock.observe(datagram.clock, of: source, sent: ping.sent, received: now)
+        return (source, ping.sent.nanoseconds(to: now))
     }
 }

@@ -31,7 +31,7 @@ struct Publication {
         let next = ClusterView(
             ring: ring, own: cluster.own, unreachable: unreachable, gossipAddresses: relocatedMembers(in: ring),
             generation: background.machines.generations.generation, standing: background.machines.standing,
-            sick: sickness.list)
+            sick: sickness.list, distances: cluster.distance.distances)
         cluster.clocks.clock.expect(others: ring.members.count - (next.ownIndex == nil ? 0 : 1))
         cluster.publisher.publish(next, into: &effects)
         listing.notify(.viewChanged(next), at: now, into: &effects)
@@ -59,6 +59,7 @@ struct Publication {
         let ring = HashRing(membership, configuration: cluster.configuration.ring, after: earlier)
         effects.emit(.observe(.ringChanged(epoch: ring.epoch, members: ring.members.count)))
         cluster.clocks.clock.forget { ring.index(of: $0) == nil }
+        cluster.distance.keep { ring.index(of: $0) != nil }
         cluster.reachability.keep { membership[$0] != nil }
         cluster.voters.follow(ring, after: earlier, own: cluster.own, at: now)
         cluster.splitWatch.update(from: membership, own: cluster.own, at: now)

@@ -11,11 +11,15 @@ extension ClusterView {
         let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
         let holders: [NodeID] = reachable.filter(replicas.holds).map { id(of: replicas[$0]) }
         let others: [NodeID] = reachable.filter { !replicas.holds(at: $0) }.map { id(of: replicas[$0]) }
-        return holders.filter { !sick.passesOver($0) } + holders.filter(sick.passesOver) + others
+        let well: [NodeID] = holders.filter { !sick.passesOver($0) }
+        return well.filter { !distances.isFar($0) } + well.filter(distances.isFar) + holders.filter(sick.passesOver)
+            + others
     }
 
-    /// Whether any member cannot be reached.
-    package var isMemberMissing: Bool { !ring.members.indices.allSatisfy(isReachable(at:)) }
+    /// What groups have to know of the members' health.
+    package var reachOfGroups: GroupEvent {
+        .reachChanged(isMemberMissing: !ring.members.indices.allSatisfy(isReachable(at:)), isSick: sick.passesOver(own))
+    }
 
     /// Returns those of some groups that this node runs, with the boot IDs of their replicas. A removal changes the
     /// replicas, and `--accept-loss` takes a start, so these change whenever copies may have been given up.

@@ -2,12 +2,11 @@ import Causality
 import Coordinator
 import StateMachines
 
-/// The heads of groups that a shard has read lately. Each is only a guess, which a ``HeadConfirmation`` has to prove.
+/// The heads of groups that a shard has read lately. Each is only a guess, which a ``Confirmation`` has to prove.
 struct RecentHeads {
     struct Head {
-        /// The copy without its register.
-        let visible: Object
-        /// The hash of the whole copy, which covers its promise and its vote.
+        let copy: Object
+        /// It covers the promise and the vote too.
         let hash: UInt64
         fileprivate let byteCount: Int
     }
@@ -23,34 +22,31 @@ struct RecentHeads {
     private var byteCount: Int = 0
     private var end: Instant = .zero
 
-    /// Returns the likely result of a read, if that is a strict one of a majority.
-    func head(for request: GetRequest, at now: Instant) -> Head? {
-        guard now < end, !request.options.sloppy, request.options.read == .quorum, request.options.primaryRead == nil
-        else { return nil }
-        return heads[request.key]
+    /// Returns whether a read is one of a group's head: a strict one of a majority.
+    static func suits(_ request: GetRequest) -> Bool {
+        !request.options.sloppy && request.options.read == .quorum && ClosedKeys.contains(request.key)
+            && !ClosedKeys.isPage(request.key)
     }
 
-    /// Keeps the result of a read, if it is a head that any strict read can return once a quorum has it.
-    mutating func remember(_ copy: Object, as key: ByteBuffer, at now: Instant) {
-        guard copy.hasAtomicWrite, copy.hasVoted, ClosedKeys.contains(key), copy.siblings.allSatisfy({ $0.expiry == 0 })
-        else { return }
+    /// Returns the likely result of a read.
+    func head(for request: GetRequest, at now: Instant) -> Head? {
+        now < end && Self.suits(request) ? heads[request.key] : nil
+    }
+
+    /// Keeps the result of a read, if it is a head.
+    mutating func remember(_ copy: Object, hash: UInt64, as key: ByteBuffer, at now: Instant) {
+        guard ClosedKeys.contains(key), end <= now || heads[key]?.hash != hash else { return }
         if end <= now {
             self = RecentHeads()
             end = now.advanced(by: Self.duration)
         }
-        forget(key)
+        byteCount -= heads.removeValue(forKey: key)?.byteCount ?? 0
         var size = Self.overhead + key.readableBytes
         for sibling in copy.siblings {
             if case .value(let bytes, _) = sibling.content { size += bytes.readableBytes }
         }
         guard byteCount + size <= Self.byteLimit else { return }
         byteCount += size
-        heads[key] = Head(visible: copy.visible, hash: copy.hash(key: key), byteCount: size)
-    }
-
-    /// Drops a head that has probably changed, so that its next read wastes no round trip.
-    mutating func forget(_ key: ByteBuffer) {
-        guard ClosedKeys.contains(key), let head = heads.removeValue(forKey: key) else { return }
-        byteCount -= head.byteCount
+        heads[key] = Head(copy: copy, hash: hash, byteCount: size)
     }
 }

@@ -25,10 +25,13 @@ public final class ClusterView: Sendable {
     let hasExtensionFields: Bool
     /// Whether all members remove the pages of groups without tombstones.
     let discardsPages: Bool
+    /// Whether all members put far ones last, and let the receiving owner coordinate a put.
+    let takesShortestWays: Bool
     /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
     package let refusalOfGroups: String?
     let standing: Standing
     let sick: SickList
+    let distances: Distances
 
     private let reachable: [Bool]
     private let usesLeases: [Bool]
@@ -51,14 +54,16 @@ public final class ClusterView: Sendable {
 
     init(
         ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress],
-        generation: ReapGeneration, standing: Standing, sick: SickList = SickList()
+        generation: ReapGeneration, standing: Standing, sick: SickList = SickList(), distances: Distances = Distances()
     ) {
+        self.distances = distances
         self.sick = sick
         self.standing = standing
         hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
         hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
         hasExtensionFields = ring.members.allSatisfy { $0.supports(.extensionFields) }
         discardsPages = ring.members.allSatisfy { $0.supports(.pageDiscards) }
+        takesShortestWays = ring.members.allSatisfy { $0.supports(.shortestWays) }
         refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
         self.generation = generation
         self.gossipAddresses = gossipAddresses

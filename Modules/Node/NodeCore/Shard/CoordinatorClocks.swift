@@ -60,6 +60,9 @@ struct CoordinatorClocks {
         clocks[node].map { $0.received > instant } ?? false
     }
 
+    /// Returns the nanoseconds since the node has reported its time, or 0 if it never has.
+    func age(ofTimeOf node: NodeID, at now: Instant) -> Int64 { clocks[node]?.received.nanoseconds(to: now) ?? 0 }
+
     /// Returns how long to wait for the node's time: a few round trips, within the limits.
     func patience(with node: NodeID, within limits: ClosedRange<Int64>) -> Int64 {
         guard let clock = clocks[node] else { return limits.upperBound }

@@ -1,7 +1,6 @@
 import Causality
 import Coordinator
 import Hashing
-import PlantedBugs
 import StateMachines
 
 /// The recipient of a read's result.
@@ -67,41 +66,52 @@ struct GetWork {
     /// The time of the ``GetAlarm/fallback`` that follows a hedge.
     let fallbackTime: Instant
     /// What the alarm is for. `WorkTable` has its time.
-    var alarm: GetAlarm
+    var alarm: GetAlarm = .fallback
     /// Whether a replica had a different view of the partition. The read restarts with the next view.
     var isStale = false
     /// Whether the local store rejected the written-back result. Its next commit does not contain the result then.
     var isRejected = false
-    /// The replicas that are asked once the own copy is read, so that they need not send the same.
-    var postponed: PositionSet = []
-    /// The copy whose hash they have got.
+    /// The copy whose hash replicas have got from a ``Confirmation``.
     var compared: Object?
 
-    /// Asks replicas for their copies, of which one may be the local store.
-    func ask(
-        _ positions: PositionSet, knownHash: UInt64? = nil, as slot: SlotID, into effects: inout Effects<RequestEffect>
+    /// Creates a read whose coordination has not begun.
+    init(
+        of request: GetRequest, for recipient: ReadRecipient, token: Token, began: Instant, deadline: Instant,
+        under plan: ReplicaPlan, configuration: borrowing ShardConfiguration, at now: Instant
     ) {
-        for position in positions - postponed {
+        let requirement: QuorumRequirement = configuration.requirement(of: request, in: plan.map)
+        self.request = request
+        self.recipient = recipient
+        self.token = token
+        self.began = began
+        self.deadline = deadline
+        self.plan = plan
+        generation = plan.view.generation
+        coordination = GetCoordination(
+            map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
+            reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
+        registers = RegisterWatch(of: request, needing: requirement, in: plan.map, plan.view.standing)
+        fallbackTime = min(deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
+    }
+
+    /// Returns the time of the first alarm. A hedge follows the round trip to those that were asked, after a delay.
+    mutating func setFirstAlarm(hedgingAfter delay: Int64, at now: Instant) -> Instant {
+        guard coordination.canHedge else { return fallbackTime }
+        alarm = .hedge
+        return min(fallbackTime, now.advanced(byNanoseconds: delay + plan.roundTrip(to: coordination.outstanding)))
+    }
+
+    /// Asks replicas for their copies, of which one may be the local store.
+    func ask(_ positions: PositionSet, as slot: SlotID, into effects: inout Effects<RequestEffect>) {
+        for position in positions {
             let (call, node) = (CallID(.gets, slot, position: position), plan.node(at: position))
             if node == plan.view.own {
                 effects.emit(.load(call, token: token.value, key: request.key))
             } else {
-                let read: PeerRequest = .read(
-                    key: request.key, view: plan.placement, generation: generation, knownHash: knownHash)
-                effects.emit(.send(read, to: node, call: call))
+                effects.emit(
+                    .send(.read(key: request.key, view: plan.placement, generation: generation), to: node, call: call))
             }
         }
-    }
-
-    /// Asks the ``postponed`` replicas: after the read of the own copy, or when that is slow.
-    mutating func askPostponed(knowing own: Object?, as slot: SlotID, into effects: inout Effects<RequestEffect>) {
-        guard !postponed.isEmpty else { return }
-        // A value that a wrong clock has shrunk has kept its hash, and the others may have its bytes.
-        if own?.siblings.contains(where: \.isShrunken) == false || PlantedBug.shrunkenCopyIsCompared.isPlanted {
-            compared = own
-        }
-        let positions: PositionSet = exchange(&postponed, with: []) & coordination.outstanding
-        ask(positions, knownHash: compared?.hash(key: request.key), as: slot, into: &effects)
     }
 
     /// Passes a copy to the coordination: through the ``registers`` if the read has them, and otherwise directly.
@@ -127,5 +137,18 @@ extension WorkTable<GetWork> {
     mutating func setAlarm(_ alarm: GetAlarm, at time: Instant, of slot: SlotID) {
         change(slot) { $0.alarm = alarm }
         setAlarm(time, of: slot)
+    }
+}
+
+extension ShardConfiguration {
+    func requirement(of request: GetRequest, in map: ReplicaMap) -> QuorumRequirement {
+        .read(request.options.read ?? read, primaries: request.options.primaryRead, map: map)
+    }
+}
+
+extension KeyResponse {
+    /// Creates the response to a read. Clients never see a register, and a key that has only a promise is absent.
+    init(reading object: Object) {
+        self = !object.hasRegister ? .found(object) : object.context.isEmpty ? .absent : .found(object.visible)
     }
 }

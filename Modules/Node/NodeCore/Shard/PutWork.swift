@@ -20,12 +20,14 @@ final class ReceivedPut: Sendable {
     /// Whether another node has forwarded the write to this one. If this node rejects it, that node looks for another
     /// coordinator.
     let isFromPeer: Bool
+    /// Whether this node coordinates it although another owner is first.
+    let isOutOfTurn: Bool
     /// If this is a second write (``UnseenReports``), the timestamp of the first.
     let firstTimestamp: HybridTimestamp?
 
     init(
         request: WriteRequest, caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
-        isFromPeer: Bool, firstTimestamp: HybridTimestamp? = nil
+        isFromPeer: Bool, isOutOfTurn: Bool = false, firstTimestamp: HybridTimestamp? = nil
     ) {
         (self.request, key, options) = (request, request.key, request.options)
         self.caller = caller
@@ -34,6 +36,7 @@ final class ReceivedPut: Sendable {
         self.deadline = deadline
         self.latest = latest
         self.isFromPeer = isFromPeer
+        self.isOutOfTurn = isOutOfTurn
         self.firstTimestamp = firstTimestamp
     }
 
@@ -72,6 +75,7 @@ final class ReceivedPut: Sendable {
             token: token.value, key: request.key, content: request.content, seeing: request.seeing,
             precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
             latest: latest)
+        if isOutOfTurn { write.stage = .outOfTurn }
         if let firstTimestamp { write.stage = .second(firstTimestamp) }
         return write
     }
@@ -95,10 +99,14 @@ struct PutWork {
     var coordination: PutCoordination
     var local = LocalWrite.preparing
     var reports = UnseenReports()
+    /// The time from which fallbacks take the places of silent replicas.
+    var fallbackTime: Instant = .zero
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// Whether a replica has had no room for the page of a group.
     var lacksRoom: Bool = false
+    /// If the first owner of a put out of turn was asked for its time, until when it may answer.
+    var firstOwnerPatience: Instant?
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     let rejectedBy: PositionSet
 

@@ -1,5 +1,6 @@
 import Coordinator
 import Hashing
+import PlantedBugs
 import Ring
 import StateMachines
 
@@ -44,6 +45,30 @@ struct ReplicaPlan {
         return (map.replicas | map.fallbacks).reduce(into: PositionSet()) {
             if view.sick.passesOver(node(at: $1)) { $0.insert($1) }
         }
+    }
+
+    /// The replicas that are far from most members.
+    var far: PositionSet {
+        guard !view.distances.far.isEmpty else { return [] }
+        return map.replicas.reduce(into: PositionSet()) { if view.distances.isFar(node(at: $1)) { $0.insert($1) } }
+    }
+
+    /// Returns the holders that a read of so many does not ask first: the sick ones, and those that are much farther
+    /// than enough others.
+    func passedOver(byReadOf count: Int) -> PositionSet {
+        let sick: PositionSet = passedOver
+        guard !view.distances.roundTrips.isEmpty, !PlantedBug.readIgnoresDistance.isPlanted else { return sick }
+        let well: PositionSet = (map.holders & map.reachable) - sick
+        return well.reduce(into: sick) { passed, position in
+            let limit: Int64 = roundTrip(to: PositionSet(position)) / 2
+            if well.count(where: { roundTrip(to: PositionSet($0)) < limit }) >= count { passed.insert(position) }
+        }
+    }
+
+    /// Returns the time in which all of these members can answer, in nanoseconds; 0 if they are near.
+    func roundTrip(to positions: PositionSet) -> Int64 {
+        guard !view.distances.roundTrips.isEmpty else { return 0 }
+        return positions.reduce(0) { max($0, view.distances.roundTrip(to: node(at: $1))) }
     }
 
     /// Adds the fallbacks if they are not there yet, and returns those that can be reached.

@@ -7,7 +7,7 @@ extension RequestShard {
         case .gets: gets[call.slot].flatMap { caller(of: $0.recipient) }
         case .puts: puts[call.slot]?.put.caller
         case .forwards: forwards[call.slot]?.put.caller
-        case .confirmations: confirmations[call.slot]?.read.caller
+        case .confirmations: confirmations[call.slot]?.caller
         case .served, nil: nil
         }
     }

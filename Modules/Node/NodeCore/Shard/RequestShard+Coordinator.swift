@@ -4,9 +4,9 @@ import StateMachines
 
 /// The choice of the node that coordinates a write.
 extension RequestShard {
-    /// Returns the position of the coordinator for a write: the first holder that is neither sick nor marked as silent,
-    /// or else a silent one, or else a sick one. If no holder is left, it is another owner or, for a sloppy write, a
-    /// fallback. The plan gets its fallbacks when they are needed.
+    /// Returns the position of the coordinator for a write: the first holder that is not far, sick or marked as silent,
+    /// or else a far, a silent or a sick one, in this order. If no holder is left, it is another owner or, for a sloppy
+    /// write, a fallback. The plan gets its fallbacks when they are needed.
     ///
     /// This node is not preferred. All nodes choose in the same order, so that concurrent writes of a key usually have
     /// the same coordinator.
@@ -15,7 +15,9 @@ extension RequestShard {
     ) -> Int? {
         let silent = positions(ofSilentNodesIn: plan, at: now)
         let sick: PositionSet = PlantedBug.sickMemberCoordinates.isPlanted ? [] : plan.passedOver
-        if let holder = plan.map.coordinatingHolder(besides: tried | silent | sick)
+        let far: PositionSet = PlantedBug.farMemberCoordinates.isPlanted ? [] : plan.far
+        if let holder = plan.map.coordinatingHolder(besides: tried | silent | sick | far)
+            ?? plan.map.coordinatingHolder(besides: tried | silent | sick)
             ?? plan.map.coordinatingHolder(besides: tried | sick)
             ?? plan.map.coordinatingHolder(besides: tried | silent)
             ?? plan.map.coordinatingHolder(besides: tried)

@@ -7,6 +7,9 @@ import StateMachines
 /// A write that another node coordinates: the choice of that node, and the messages to it. ``ForwardWork`` shows the
 /// states of such a write, and `RequestShard+ForwardReplies.swift` handles what happens to it.
 extension RequestShard {
+    /// The greatest age of a clock's reading from which the lease of a distant coordinator counts, in nanoseconds.
+    private static let distantFreshness: Int64 = 2_000_000_000
+
     /// Sends a write to another node, which coordinates it.
     mutating func forward(
         _ put: ReceivedPut, _ plan: ReplicaPlan, to chosen: Int, at now: Instant,
@@ -80,8 +83,11 @@ extension RequestShard {
             let (node, understandsLeases) = forwards.change(
                 slot, { ($0.plan.node(at: $0.current), $0.plan.understandsLeases(at: $0.current)) })
         else { return }
+        // A question to a near node costs little, and saves the write if that node has frozen.
+        let isCostly: Bool = view.distances.roundTrip(to: node) > 0 && !clocks.isSilent(node, at: now)
+        let freshness: Int64 = isCostly ? Self.distantFreshness : configuration.leaseFreshness
         guard configuration.leaseDuration > 0, understandsLeases,
-            !clocks.hasReplied(node, since: now.advanced(byNanoseconds: -configuration.leaseFreshness))
+            !clocks.hasReplied(node, since: now.advanced(byNanoseconds: -freshness))
         else {
             send(slot, at: now, into: &effects)
             return
@@ -106,13 +112,15 @@ extension RequestShard {
         _ slot: SlotID, lateCount: Int = 0, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         let (clocks, leaseDuration, fallbackDelay) = (clocks, configuration.leaseDuration, configuration.fallbackDelay)
-        let defaultWrite: QuorumSize = configuration.write.clamped
+        let (defaultWrite, freshness) = (configuration.write.clamped, configuration.leaseFreshness)
         // Changed in place, because copying the entry is expensive.
         let next = forwards.change(slot) { work -> (message: RequestEffect, alarm: Instant) in
             let (node, deadline) = (work.plan.node(at: work.current), work.put.deadline)
+            let age: Int64 = clocks.age(ofTimeOf: node, at: now)
+            let duration: Int64 = leaseDuration << (2 * lateCount) + (leaseDuration > 0 && age > freshness ? age : 0)
             let (lease, end) =
                 work.plan.understandsLeases(at: work.current)
-                ? clocks.lease(for: node, duration: leaseDuration << (2 * lateCount), before: deadline)
+                ? clocks.lease(for: node, duration: duration, before: deadline)
                 : (nil, nil)
             work.state = .sent(ForwardWork.Delivery(leaseEnd: end, lateCount: lateCount, checked: now))
             work.contacted = now

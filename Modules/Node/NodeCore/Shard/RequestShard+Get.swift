@@ -9,8 +9,8 @@ import Storage
 extension RequestShard {
     /// Begins a read: asks the holders of the key, or as many of them as the read needs.
     mutating func beginGet(
-        _ request: GetRequest, for recipient: ReadRecipient, asksAll: Bool = false, began: Instant, deadline: Instant,
-        at now: Instant, into effects: inout Effects<RequestEffect>
+        _ request: GetRequest, for recipient: ReadRecipient, began: Instant, deadline: Instant, at now: Instant,
+        into effects: inout Effects<RequestEffect>
     ) {
         let token = view.ring.tokenSpace.token(of: request.key)
         let plan = ReplicaPlan(view: view, token: token, down: down)
@@ -18,42 +18,44 @@ extension RequestShard {
             fail(KeyFailure(flaw), recipient, at: now, into: &effects)
             return
         }
-        let requirement = QuorumRequirement.read(
-            request.options.read ?? configuration.read, primaries: request.options.primaryRead, map: plan.map)
-        var coordination = GetCoordination(
-            map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
-            reach: configuration.isHedging && !asksAll ? .enough(first: plan.ownPosition) : .everyHolder)
-        let step = partner.begin(&coordination, under: plan, at: now)
-        if let head = recentHeads.head(for: request, at: now), case .caller(let caller) = recipient {
-            let read = HeadConfirmation.Read(request: request, caller: caller, began: began, deadline: deadline)
-            if let confirmation = HeadConfirmation(of: head, for: read, token: token, under: plan),
-                let slot = confirmations.insert(confirmation, alarm: nil)
-            {
-                return ask(step.ask, toConfirm: slot, at: now, into: &effects)
-            }
-        }
-        let fallbackTime = min(deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
-        let canHedge = coordination.canHedge
-        let alarmTime = canHedge ? min(fallbackTime, now.advanced(byNanoseconds: hedge.delay)) : fallbackTime
-        var work = GetWork(
-            request: request, recipient: recipient, token: token, began: began, deadline: deadline,
-            generation: view.generation, plan: plan,
-            coordination: coordination,
-            registers: RegisterWatch(of: request, needing: requirement, in: plan.map, view.standing),
-            fallbackTime: fallbackTime, alarm: canHedge ? .hedge : .fallback)
-        // A read of all holders has each of them verify its bytes.
-        if configuration.readsByHash, view.hasExtensionFields, canHedge, let own = plan.ownPosition,
-            step.ask.contains(own)
+        let requirement: QuorumRequirement = configuration.requirement(of: request, in: plan.map)
+        if case .caller(let caller) = recipient,
+            beginConfirmation(
+                of: request, for: caller, token: token, under: plan, needing: requirement, began: began,
+                deadline: deadline, at: now, into: &effects)
         {
-            work.postponed = step.ask - PositionSet(own)
-        }
-        guard let slot = gets.insert(consume work, alarm: alarmTime) else {
-            fail(
-                .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now,
-                into: &effects)
             return
         }
+        var work = GetWork(
+            of: request, for: recipient, token: token, began: began, deadline: deadline, under: plan,
+            configuration: configuration, at: now)
+        work.coordination.passOver(plan.passedOver(byReadOf: requirement.holders))
+        let step: GetStep = partner.begin(&work.coordination, under: plan, at: now)
+        let alarm: Instant = work.setFirstAlarm(hedgingAfter: hedge.delay, at: now)
+        guard let slot = insert(consume work, alarm: alarm, at: now, into: &effects) else { return }
         applyGetStep(step, of: slot, at: now, into: &effects)
+    }
+
+    /// Adds a read to its table. If that is full, it fails the read, and returns `nil`.
+    mutating func insert(
+        _ work: consuming GetWork, alarm: Instant, at now: Instant, into effects: inout Effects<RequestEffect>
+    ) -> SlotID? {
+        let recipient: ReadRecipient = work.recipient
+        if let slot = gets.insert(work, alarm: alarm) { return slot }
+        fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), recipient, at: now, into: &effects)
+        return nil
+    }
+
+    mutating func loadedForGet(
+        _ call: CallID, _ result: Result<Object?, StorageFailure>, at now: Instant,
+        into effects: inout Effects<RequestEffect>
+    ) {
+        switch result {
+        case .success(let object):
+            replicaSentCopy(call, object, .ownStore(forgettings: forgettings), at: now, into: &effects)
+        case .failure(.damaged): replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
+        case .failure: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
+        }
     }
 
     /// Handles another replica's answer: its copy, or the confirmation of a written-back result.
@@ -158,7 +160,6 @@ extension RequestShard {
     /// Handles the alarm of a read.
     mutating func expireGet(_ slot: SlotID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         guard let work = gets[slot] else { return }
-        gets.change(slot) { $0.askPostponed(knowing: nil, as: slot, into: &effects) }
         let step: GetStep?
         switch now < work.deadline ? work.alarm : .deadline {
         case .hedge:

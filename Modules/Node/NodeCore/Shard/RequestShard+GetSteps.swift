@@ -28,9 +28,6 @@ extension RequestShard {
     ) {
         if let outcome = step.reply {
             measure(work, late: 0)
-            if work.registers != nil, configuration.readsByHash, case .found(let object) = outcome {
-                recentHeads.remember(object, as: work.request.key, at: now)
-            }
             replyToReader(response(for: outcome, of: work), to: work, at: now, into: &effects)
         }
         if !step.repair.isEmpty { repair(step.repair, after: work, into: &effects) }
@@ -164,10 +161,7 @@ extension RequestShard {
 
     private func response(for outcome: GetOutcome, of work: GetWork) -> KeyResponse {
         switch outcome {
-        case .found(let object) where object.hasRegister:
-            // Clients never see a register. A key that has only a promise is absent.
-            object.context.isEmpty ? .absent : .found(object.visible)
-        case .found(let object): .found(object)
+        case .found(let object): KeyResponse(reading: object)
         case .absent: .absent
         case .unavailable(let required, let available)
         where !work.coordination.damaged.isEmpty && (work.coordination.missing - work.coordination.damaged).isEmpty:

@@ -23,9 +23,11 @@ extension RequestShard {
             failClient(KeyFailure(flaw), caller, into: &effects)
             return
         }
+        let first: Int? = chooseCoordinator(of: &plan, besides: [], isSloppy: options.sloppy, at: now)
+        let isOutOfTurn = first.map { goesOutOfTurn(request, token: token, under: plan, before: $0, at: now) } ?? false
         let put = ReceivedPut(
             request: request, caller: caller, token: token, began: began, deadline: deadline, latest: deadline,
-            isFromPeer: false)
+            isFromPeer: false, isOutOfTurn: isOutOfTurn)
         if let operation = request.operation, let failure = view.refusal(of: operation) {
             return fail(failure, put, at: now, into: &effects)
         }
@@ -35,7 +37,7 @@ extension RequestShard {
         if !view.discardsPages, put.buriesHead, let refusal = Capabilities.pageDiscards.refusal(by: view.ring.members) {
             return fail(.invalid("a lost root record cannot be replaced yet: \(refusal)"), put, at: now, into: &effects)
         }
-        guard let chosen = chooseCoordinator(of: &plan, besides: [], isSloppy: options.sloppy, at: now) else {
+        guard let chosen = isOutOfTurn ? plan.ownPosition : first else {
             if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
             return fail(unavailable(options, plan), put, at: now, into: &effects)
         }
@@ -66,11 +68,13 @@ extension RequestShard {
             return submit(command.operation, work, at: now, into: &effects)
         }
         let generation: ReapGeneration = recovered?.generation ?? view.generation
-        let work = PutWork(
+        var work = PutWork(
             put: put, generation: generation, plan: plan, own: own,
             coordination: coordination(of: put.options, plan, own: own),
             rejectedBy: rejectedBy)
-        let alarm = min(put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
+        work.fallbackTime = min(put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
+        var alarm: Instant = work.fallbackTime
+        if put.isOutOfTurn, let time = awaitFirstOwner(&work, at: now) { alarm = min(time, alarm) }
         guard let slot = puts.insert(consume work, alarm: alarm) else {
             fail(.busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds), put, at: now, into: &effects)
             return
@@ -130,7 +134,12 @@ extension RequestShard {
         guard let (began, deadline) = puts.read(slot, { ($0.put.began, $0.put.deadline) }),
             now >= began.advanced(byNanoseconds: delay)
         else { return }
-        puts.setAlarm(min(deadline, now.advanced(byNanoseconds: delay)), of: slot)
+        let time: Instant = min(deadline, now.advanced(byNanoseconds: delay))
+        let isAwaiting: Bool? = puts.change(slot) { work in
+            work.fallbackTime = time
+            return work.coordination.isAwaiting
+        }
+        puts.setAlarm(isAwaiting == true ? now : time, of: slot)
     }
 
     /// Handles the local store's rejection of a write.
@@ -143,6 +152,13 @@ extension RequestShard {
             puts.remove(call.slot)
             let failure = Self.failure(for: refusal, of: work.put.key, retryAfter: configuration.retryAfterMilliseconds)
             fail(failure, work.put, at: now, into: &effects)
+        case _ where work.put.isOutOfTurn:
+            // Usually the key has a register. Any other reason is for the first owner to judge too.
+            puts.remove(call.slot)
+            orderedKeys.insert(work.put.token, at: now)
+            beginPut(
+                work.put.request, from: work.put.caller, began: work.put.began, deadline: work.put.deadline, at: now,
+                into: &effects)
         case .tooLate where work.put.isFromPeer:
             puts.remove(call.slot)
             effects.emit(.answerPeer(.tooLate(time(at: now)), to: work.put.caller))

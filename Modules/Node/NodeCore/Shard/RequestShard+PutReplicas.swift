@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import PlantedBugs
 import StateMachines
 import Storage
 
@@ -30,6 +31,9 @@ extension RequestShard {
             let step = puts.change(call.slot) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
             applyPutStep(step, of: call.slot, at: now, into: &effects)
         case .storedButUnseen(let unseen):
+            if let put = puts.read(call.slot, { $0.put }), put.isOutOfTurn, !PlantedBug.hotKeyIsNotNoticed.isPlanted {
+                orderedKeys.insert(put.token, at: now)
+            }
             let step = puts.change(call.slot) { work in
                 work.reports.note(unseen)
                 return work.coordination.acknowledgeBeforeSecondWrite(call.position)
@@ -44,7 +48,9 @@ extension RequestShard {
         case .lacksRoom:
             puts.change(call.slot) { $0.lacksRoom = true }
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
-        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .same, .coordinated, .tooLate, .time, .farewell:
+        case .time(let time):
+            firstOwnerRuns(time, call, at: now, into: &effects)
+        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .same, .coordinated, .tooLate, .farewell:
             replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         }
     }
@@ -70,7 +76,11 @@ extension RequestShard {
             restartPut(slot, at: now, into: &effects)
             return
         }
-        puts.setAlarm(work.put.deadline, of: slot)
+        let next: Instant = now < work.fallbackTime ? work.fallbackTime : work.put.deadline
+        let watch: Instant? = watchFirstOwner(of: slot, at: now, into: &effects)
+        guard puts.contains(slot) else { return }
+        puts.setAlarm(min(watch ?? next, next), of: slot)
+        guard work.fallbackTime <= now else { return }
         offerFallbacks(toPut: slot)
         let step = puts.change(slot) { $0.coordination.useFallbacks() }
         applyPutStep(step, of: slot, at: now, into: &effects)
@@ -101,8 +111,8 @@ extension RequestShard {
         again.isStale = false
         again.local.restart()
         again.coordination = coordination(of: work.put.options, plan, own: own)
-        let alarm = min(work.put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
-        guard let slot = puts.insert(again, alarm: alarm) else { return }
+        again.fallbackTime = min(work.put.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
+        guard let slot = puts.insert(again, alarm: again.fallbackTime) else { return }
         let step = puts.change(slot) { $0.coordination.resume() }
         applyPutStep(step, of: slot, at: now, into: &effects)
         if case .committed = work.local, !work.asksForUnseen {

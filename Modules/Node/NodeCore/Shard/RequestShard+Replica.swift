@@ -75,20 +75,13 @@ extension RequestShard {
             return effects.emit(.answerPeer(.differentView(view.ring.epoch), to: caller))
         }
         guard let slot = accept(caller, at: now, into: &effects) else { return }
-        let isDoubted: Bool =
-            noteDoubts(about: token, under: placement, in: slot) && !PlantedBug.doubtedCopyMatches.isPlanted
-        let known: KnownCopy? =
-            isDoubted ? nil : knownHash.map { KnownCopy(hash: $0, forgettings: view.standing.forgettings) }
-        effects.emit(.load(CallID(.served, slot), token: token.value, key: key, unless: known))
-    }
-
-    /// Notes why the copy of a read may not be evidence of a vote, and returns whether there is such a reason.
-    private mutating func noteDoubts(about token: Token, under placement: PlacementView, in slot: SlotID) -> Bool {
         let isCatchingUp: Bool = view.isCatchingUp(view.ring.partition(of: token))
         let hasSameMembership: Bool = placement.epoch == view.ring.epoch
-        guard isCatchingUp || !hasSameMembership else { return false }
         served.change(slot) { ($0.isCatchingUp, $0.hasSameMembership) = (isCatchingUp, hasSameMembership) }
-        return true
+        let known: KnownCopy? = knownHash.flatMap {
+            view.knownCopy(withHash: $0, at: token, under: placement, generation)
+        }
+        effects.emit(.load(CallID(.served, slot), token: token.value, key: key, unless: known))
     }
 
     /// Passes another node's object to the store. ``committedForPeer(_:_:at:into:)`` answers.

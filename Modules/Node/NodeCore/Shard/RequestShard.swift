@@ -15,14 +15,14 @@ import Storage
 /// | table | requests | removed |
 /// |---|---|---|
 /// | gets | reads of this node's clients | once every replica that was asked has answered, soon after the reply, or at the deadline |
-/// | confirmations | reads of heads that were read lately | with the reply, or when a get takes over |
+/// | confirmations | reads on their short path | with the reply, or after the get that has taken over |
 /// | puts | writes that this node coordinates | once every replica has answered, or at the deadline |
 /// | forwards | writes of this node's clients that another node coordinates | once it has answered, or at the deadline |
 /// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
 /// | submitted | atomic operations that this node coordinates | once the proposer of the key has responded |
 ///
 /// A put passes the files `+Put`, then `+Forward` and `+ForwardReplies` if another node coordinates it, and `+PutSteps`
-/// and `+PutReplicas`. A get passes `+Get` and `+GetSteps`. The other replicas of both are in `+Replica`.
+/// and `+PutReplicas`. A get passes `+Confirm`, or `+Get` and `+GetSteps`. The other replicas are in `+Replica`.
 ///
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline. If its client has the reply
@@ -37,8 +37,9 @@ public struct RequestShard {
     var partner: ReadPartner = ReadPartner()
     var busyReporter: BusyReporter = BusyReporter()
     var gets: WorkTable<GetWork>
-    var confirmations: WorkTable<HeadConfirmation>
+    var confirmations: WorkTable<Confirmation>
     var recentHeads: RecentHeads = RecentHeads()
+    var orderedKeys: OrderedKeys = OrderedKeys()
     var puts: WorkTable<PutWork>
     var forwards: WorkTable<ForwardWork>
     var served: SlotTable<ServedWork>
@@ -110,7 +111,7 @@ public struct RequestShard {
         case .loaded(let call, let result):
             loaded(call, result, at: now, into: &effects)
         case .matched(let call):
-            if call.table == .confirmations { return answered(call, .same, at: now, into: &effects) }
+            if call.table == .confirmations { return confirm(.matched, of: call, at: now, into: &effects) }
             if let work = served.remove(call.slot) { effects.emit(.answerPeer(.same, to: work.caller)) }
         case .prepared(let call, let operation):
             prepared(call, operation, at: now, into: &effects)
@@ -126,11 +127,11 @@ public struct RequestShard {
     /// Handles the alarms that are due: ends requests at their deadline, hedges slow reads, uses fallbacks for replicas
     /// that have not answered, and restarts requests after a disagreement.
     package mutating func handleAlarms(at now: Instant, into effects: inout Effects<RequestEffect>) {
+        while let slot = confirmations.popAlarm(at: now) {
+            expireConfirmation(slot, at: now, into: &effects)
+        }
         while let slot = gets.popAlarm(at: now) {
             expireGet(slot, at: now, into: &effects)
-        }
-        while let slot = confirmations.popAlarm(at: now) {
-            confirm(slot, after: .alarm, at: now, into: &effects)
         }
         while let slot = puts.popAlarm(at: now) {
             expirePut(slot, at: now, into: &effects)
@@ -162,7 +163,6 @@ public struct RequestShard {
         case .atomic(let command) where command.operation.givesWay != .never:
             begin(givingWay: command, from: caller, deadline: deadline, at: now, into: &effects)
         case .atomic(let command):
-            recentHeads.forget(command.key)
             beginPut(.atomic(command), from: caller, began: now, deadline: deadline, at: now, into: &effects)
         }
     }
@@ -173,8 +173,7 @@ public struct RequestShard {
     ) {
         switch call.table {
         case .gets: replicaAnsweredGet(call, response, at: now, into: &effects)
-        case .confirmations:
-            confirm(call.slot, after: .answered(response, position: call.position), at: now, into: &effects)
+        case .confirmations: confirm(.answered(response), of: call, at: now, into: &effects)
         case .puts: replicaAnsweredPut(call, response, at: now, into: &effects)
         case .forwards: forwardAnswered(call, response, at: now, into: &effects)
         case .served, nil:
@@ -187,7 +186,7 @@ public struct RequestShard {
     private mutating func notSent(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
         switch call.table {
         case .gets: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
-        case .confirmations: confirm(call.slot, after: .lost(positions: [call.position]), at: now, into: &effects)
+        case .confirmations: confirm(.lost, of: call, at: now, into: &effects)
         case .puts: replicaFailedPut(call.slot, call.position, at: now, into: &effects)
         case .forwards: forwardNotSent(call.slot, call.position, at: now, into: &effects)
         case .served, nil: break
@@ -200,17 +199,9 @@ public struct RequestShard {
     ) {
         switch call.table {
         case .gets:
-            gets.change(call.slot) { $0.askPostponed(knowing: try? result.get(), as: call.slot, into: &effects) }
-            switch result {
-            case .success(let object):
-                replicaSentCopy(call, object, .ownStore(forgettings: forgettings), at: now, into: &effects)
-            case .failure(.damaged): replicaIsDamaged(call.slot, call.position, at: now, into: &effects)
-            case .failure: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
-            }
+            loadedForGet(call, result, at: now, into: &effects)
         case .confirmations:
-            let event = HeadConfirmation.Event.loaded(
-                try? result.get(), position: call.position, forgettings: forgettings)
-            confirm(call.slot, after: event, at: now, into: &effects)
+            confirm(.loaded(result), of: call, at: now, into: &effects)
         case .served:
             loadedForPeer(call.slot, result, into: &effects)
         case .puts, .forwards, nil:
@@ -296,7 +287,9 @@ public struct RequestShard {
         }
         for slot in confirmations.ids {
             guard let plan = confirmations[slot]?.plan else { continue }
-            confirm(slot, after: .lost(positions: positions(plan)), at: now, into: &effects)
+            for position in positions(plan) {
+                confirm(.lost, of: CallID(.confirmations, slot, position: position), at: now, into: &effects)
+            }
         }
         for slot in puts.ids {
             guard let work = puts[slot] else { continue }

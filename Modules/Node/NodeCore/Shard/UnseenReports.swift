@@ -35,7 +35,8 @@ struct UnseenReports {
         request.expiry = first.expiry == 0 ? .never : .at(milliseconds: first.expiry)
         return ReceivedPut(
             request: .plain(request), caller: put.caller, token: put.token, began: put.began, deadline: put.deadline,
-            latest: put.latest, isFromPeer: put.isFromPeer, firstTimestamp: first.timestamp)
+            latest: put.latest, isFromPeer: put.isFromPeer, isOutOfTurn: put.isOutOfTurn,
+            firstTimestamp: first.timestamp)
     }
 }
 

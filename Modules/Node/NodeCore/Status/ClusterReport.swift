@@ -79,6 +79,9 @@ struct ClusterReport {
             cluster.isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
         return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
             + [evictionObstacle?.description, lateHandover].compactMap(\.self)
+            + cluster.names(of: view.distances.far).map {
+                "\($0) is far from most members: it keeps its copies, but is the last to coordinate requests"
+            }
     }
 
     private func earlyExpiry(in statistics: [NodeID: NodeStatistics]) -> [String] {

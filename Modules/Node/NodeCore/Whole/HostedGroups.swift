@@ -31,12 +31,15 @@ package final class HostedGroups {
     private var calls: [UInt64: (call: StoreCall, group: ByteBuffer)] = [:]
     private var planeEffects: Effects<GroupEffect> = Effects()
     private var outcomes: [(outcome: GroupOutcome, client: UInt64)] = []
+    private var inspector: GroupInspector = GroupInspector()
+    private var generator: SeededGenerator
     private let configuration: Configuration
     private unowned let node: SingleThreadedNode
 
     package init(in node: SingleThreadedNode, _ configuration: Configuration, seed: UInt64) {
         self.node = node
         self.configuration = configuration
+        generator = SeededGenerator(seed: ~seed)
         searches = HostedSearches(in: node)
         plane = GroupPlane(own: node.id, limits: configuration.limits, seed: seed)
         adopt(node.view)
@@ -53,7 +56,7 @@ package final class HostedGroups {
     package func takeOutcomes() -> [(outcome: GroupOutcome, client: UInt64)] { exchange(&outcomes, with: []) }
 
     package func inspect(_ group: ByteBuffer) -> GroupInspection {
-        GroupInspection(of: group, in: node.reader, under: node.view, by: plane)
+        inspector.inspect(group, in: node.reader, under: node.view, by: plane, at: node.now)
     }
 
     func post(_ event: GroupEvent) { node.inbox.emit(.group(event)) }
@@ -83,20 +86,31 @@ package final class HostedGroups {
     }
 
     func adopt(_ view: ClusterView) {
-        post(.reachChanged(isMemberMissing: view.isMemberMissing))
+        post(view.reachOfGroups)
         post(.placementChanged { [keys = configuration.keys] in view.runners(forHead: keys.head(of: $0)) })
     }
 
     func perform(_ batch: GroupBatch) {
-        let result: BatchResult = batch.perform(interpreter: configuration.interpreter(batch.group)) {
-            [node, configuration] name in
-            let key: ByteBuffer = configuration.keys.page(name, of: batch.group)
-            let token: UInt64 = node.view.ring.tokenSpace.token(of: key).value
-            return (try? node.reader.read(token: token, key: key)).flatMap(GroupKeys.value)
+        let result: BatchResult = batch.perform(interpreter: configuration.interpreter(batch.group)) { [self] name in
+            page(name, of: batch.group)
         } isStored: { [node] name in
             StoredGroup(batch.group, in: node.reader, tokenSpace: node.view.ring.tokenSpace).has(name)
         }
         post(.ran(result))
+    }
+
+    /// Draws which programs are brief, and which pages are in memory.
+    private func performIfQuick(_ batch: GroupBatch) -> BatchResult? {
+        let isBrief: Bool = generator.chance(1, in: 2)
+        return batch.performIfQuick(isBrief: { _ in isBrief }, interpreter: configuration.interpreter(batch.group)) {
+            [self] name in generator.chance(1, in: 8) ? nil : page(name, of: batch.group)
+        }
+    }
+
+    private func page(_ name: PageName, of group: ByteBuffer) -> ByteBuffer? {
+        let key: ByteBuffer = configuration.keys.page(name, of: group)
+        let token: UInt64 = node.view.ring.tokenSpace.token(of: key).value
+        return (try? node.reader.read(token: token, key: key)).flatMap(GroupKeys.value)
     }
 
     func handle(_ event: GroupEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
@@ -118,6 +132,7 @@ package final class HostedGroups {
         case .answer(let answer, let caller):
             node.answer(.group, .reply, caller.requestID, over: caller.connection, into: &effects, answer.encode)
         case .run(let batch):
+            if let result = performIfQuick(batch) { return post(.ran(result)) }
             node.begin(.runGroup(batch), at: now, into: &effects)
         case .store(let call, let group, let number, let reserve):
             switch configuration.keys.request(for: call, of: group, reserve: reserve) {

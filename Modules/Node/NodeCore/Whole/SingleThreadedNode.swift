@@ -124,7 +124,7 @@ public final class SingleThreadedNode: StateMachine {
         var shard = configuration.shard
         shard.bootID = home.membership[identity.node]?.bootID ?? seed
         shards = (0..<max(configuration.shards, 1)).map { index in
-            (shard.index, shard.readsByHash) = (index, true)
+            (shard.index, shard.takesShortPaths) = (index, true)
             return RequestShard(configuration: shard, view: view)
         }
         if configuration.acceptsLoss { try store.forgetLoss() }

@@ -7,8 +7,9 @@ import Ring
 import RowGroups
 import StateMachines
 import Storage
+import TableEngine
 
-/// Runs the batches of groups on the ``ProgramThreads``.
+/// Runs the batches of groups: quick ones at once, and the others on the ``ProgramThreads``.
 ///
 /// Several short ones share a thread and end together. Their calls to the store then share messages and syncs too.
 struct BatchThreads: Sendable {
@@ -40,28 +41,51 @@ struct BatchThreads: Sendable {
         }
     }
 
-    private func perform(_ given: GroupBatch) -> BatchResult {
-        let end: Instant = Clock.now().advanced(by: Self.batchTime)
-        let group = given.group
-        let kind = GroupKind(name: group)
-        let interpreters = GroupInterpreters(databases: limits, scripts: RedisInterpreter.run(_:in:))
-        var batch = given
-        batch.limits.messageBytes = GroupLimits.messageBytes
-        if case .database = kind { limits.widen(&batch.limits) }
-        if let headBytes = kind?.headBytes { batch.limits.headBytes = headBytes }
-        return batch.perform { [storage, driver] (program, rows) throws(GroupFailure) in
-            defer {
-                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: group) }
-            }
-            return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
-        } load: { [storage, tokenSpace] name in
+    /// Runs a batch on the caller's thread, unless that may take long or wait for the disk.
+    func performIfQuick(_ batch: GroupBatch, of kind: GroupKind?) -> BatchResult? {
+        guard case .tables(.shard) = kind else { return nil }
+        return adjusted(batch, for: kind).performIfQuick(
+            isBrief: TableInterpreter.isBrief, interpreter: interpreter(for: batch.group, of: kind)
+        ) { [storage, tokenSpace, group = batch.group] name in
             let key: ByteBuffer = GroupKeys.standard.page(name, of: group)
-            return (try? storage.read(token: tokenSpace.token(of: key).value, key: key)).flatMap(
-                GroupKeys.slice)
+            guard
+                case .found(let page) = try? storage.reader.readIfCached(
+                    token: tokenSpace.token(of: key).value, key: key)
+            else { return nil }
+            return GroupKeys.slice(of: page)
+        }
+    }
+
+    private func perform(_ batch: GroupBatch) -> BatchResult {
+        let end: Instant = Clock.now().advanced(by: Self.batchTime)
+        let group = batch.group
+        let kind = GroupKind(name: group)
+        return adjusted(batch, for: kind).perform(interpreter: interpreter(for: group, of: kind)) {
+            [storage, tokenSpace] name in
+            let key: ByteBuffer = GroupKeys.standard.page(name, of: group)
+            return (try? storage.read(token: tokenSpace.token(of: key).value, key: key)).flatMap(GroupKeys.slice)
         } isStored: { [storage, tokenSpace] name in
             StoredGroup(group, in: storage.reader, tokenSpace: tokenSpace).has(name)
         } isOver: {
             Clock.now() >= end
+        }
+    }
+
+    private func adjusted(_ given: consuming GroupBatch, for kind: GroupKind?) -> GroupBatch {
+        var batch: GroupBatch = given
+        batch.limits.messageBytes = GroupLimits.messageBytes
+        if case .database = kind { limits.widen(&batch.limits) }
+        if let headBytes = kind?.headBytes { batch.limits.headBytes = headBytes }
+        return batch
+    }
+
+    private func interpreter(for group: ByteBuffer, of kind: GroupKind?) -> GroupInterpreter {
+        let interpreters = GroupInterpreters(databases: limits, scripts: RedisInterpreter.run(_:in:))
+        return { [storage, driver] (program, rows) throws(GroupFailure) in
+            defer {
+                if rows.failure?.kind == .damaged, !ScrubProgram.matches(program) { driver.noteDamage(in: group) }
+            }
+            return try interpreters.run(program, on: rows, of: kind, at: storage.time.read())
         }
     }
 }

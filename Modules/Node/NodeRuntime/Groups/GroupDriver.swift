@@ -35,6 +35,9 @@ final class GroupDriver: @unchecked Sendable {
     /// How long the upkeep is not told again that a group has changed, unless it begins a visit.
     private static let changeInterval: Duration = .milliseconds(100)
 
+    /// The time into a turn after which batches no longer run on the event loop.
+    private static let quickTime: Duration = .milliseconds(2)
+
     private let upkeep: UpkeepDriver
     private let inbox: Inbox<Input>
     private let lastClient: Atomic<UInt64> = Atomic(0)
@@ -45,6 +48,8 @@ final class GroupDriver: @unchecked Sendable {
     private let limits: DatabaseLimits
     /// The batches of this turn that can share a thread.
     private var shortBatches: [GroupBatch] = []
+    /// The results of those that have run on the event loop.
+    private var quickResults: [BatchResult] = []
     private var view: ClusterView
     /// Why the cluster cannot have groups yet.
     private var refusal: GroupFailure?
@@ -52,6 +57,7 @@ final class GroupDriver: @unchecked Sendable {
     private var refusalOfLargeSteps: String?
     private var nextTransferPoll: Instant = .zero
     private var nextChangeReports: [ByteBuffer: Instant] = [:]
+    private var inspector: GroupInspector = GroupInspector()
     private var plane: GroupPlane
     private var effects: Effects<GroupEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
@@ -129,6 +135,10 @@ final class GroupDriver: @unchecked Sendable {
         }
         plane.expire(at: now, into: &effects)
         effects.drain { carryOut($0, at: now) }
+        while !quickResults.isEmpty {
+            for result in exchange(&quickResults, with: []) { plane.receive(.ran(result), at: now, into: &effects) }
+            effects.drain { carryOut($0, at: now) }
+        }
         if !shortBatches.isEmpty { threads.run(exchange(&shortBatches, with: [])[...]) }
         peers.flush()
         for (connection, own) in exchange(&answers, with: [:]) {
@@ -156,7 +166,7 @@ final class GroupDriver: @unchecked Sendable {
             for result in results { plane.receive(.ran(result), at: now, into: &effects) }
         case .inspect(let group):
             nextChangeReports[group] = nil
-            let inspection = GroupInspection(of: group, in: control.storage.reader, under: view, by: plane)
+            let inspection = inspector.inspect(group, in: control.storage.reader, under: view, by: plane, at: now)
             upkeep.receive(.inspected(inspection, group: group))
         case .view(let next):
             view = next
@@ -165,7 +175,7 @@ final class GroupDriver: @unchecked Sendable {
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
-            plane.receive(.reachChanged(isMemberMissing: next.isMemberMissing), at: now, into: &effects)
+            plane.receive(next.reachOfGroups, at: now, into: &effects)
         case .reconnect(let node):
             peers?.retry(node)
         }
@@ -188,8 +198,13 @@ final class GroupDriver: @unchecked Sendable {
             answers[caller.connection, default: []].append((answer, caller.requestID))
         case .run(let batch):
             control.observers.count(.groupBatch)
-            if GroupKind(name: batch.group)?.runsScripts == true {
+            let kind = GroupKind(name: batch.group)
+            if kind?.runsScripts == true {
                 threads.run(alone: batch)
+            } else if now.duration(to: Clock.now()) < Self.quickTime,
+                let result = threads.performIfQuick(batch, of: kind)
+            {
+                quickResults.append(result)
             } else {
                 shortBatches.append(batch)
             }

@@ -219,8 +219,7 @@ final class InboundConnection: RPCConnectionDelegate {
         switch frame.kind {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
         case .reads where isPeer:
-            defer { shard.handleBundle() }
-            return try ReadBundles.unpack(reads: payload, over: id, into: &shard.pendingEvents)
+            return shard.serve(bundle: try ReadBundles.unpack(reads: payload), over: id)
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
         case .group where isPeer: return ask(try GroupQuestion(decoding: &payload), requestID: frame.requestID)

@@ -5,8 +5,7 @@ import StateMachines
 import WireFormat
 
 /// Packs the reads by hash of one batch into one frame, and likewise the answers "the same". Any other answer has its
-/// own frame. A shard sees the same events either way. A frame ends when the next read is for another node, which is
-/// rare among three (`ReadPartner`).
+/// own frame. A frame ends when the next read is for another node, which is rare among three (`ReadPartner`).
 ///
 ///     request   for each read: its ID 8 · length 2 · a PeerRequest
 ///     reply     for each read whose copy is the same: its ID 8
@@ -64,15 +63,16 @@ struct ReadBundles {
         return answers
     }
 
-    static func unpack(reads payload: ByteBuffer, over connection: UInt32, into events: inout Effects<RequestEvent>)
-        throws(DecodingFailure)
-    {
-        var rest: ByteBuffer = payload
+    /// Returns the reads of a frame.
+    static func unpack(reads payload: ByteBuffer) throws(DecodingFailure) -> [(id: UInt64, read: PeerRequest)] {
+        var (rest, reads): (ByteBuffer, [(id: UInt64, read: PeerRequest)]) = (payload, [])
+        reads.reserveCapacity(payload.readableBytes / 48 + 1)
         repeat {
             guard let id: UInt64 = rest.readInteger(), var read = rest.readLengthPrefixedSlice(as: UInt16.self) else {
                 throw .truncated("bundle of reads")
             }
-            events.emit(.replicaRequest(try PeerRequest(decoding: &read), from: .connection(connection, requestID: id)))
+            reads.append((id, try PeerRequest(decoding: &read)))
         } while rest.readableBytes > 0
+        return reads
     }
 }

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import Hashing
 import NIOCore
 import NodeCore
 import NodeGate
@@ -7,6 +8,7 @@ import NodeMetrics
 import RPC
 import ReplicaHandoff
 import RequestTracing
+import Ring
 import StateMachines
 import Storage
 import WireFormat
@@ -75,6 +77,25 @@ extension ShardRunner {
         bundles.sendReads(reportingTo: &pendingEvents) { node, bytes in
             peers?.send(to: node, kind: .reads, requestID: 0) { $0.writeImmutableBuffer(bytes) } == .queued
         }
+    }
+
+    /// Answers the reads of a bundle from the index. Only those whose copies differ need the state machine.
+    func serve(bundle: [(id: UInt64, read: PeerRequest)], over connection: UInt32) {
+        let (view, reader): (ClusterView, ObjectReader) = (machine.view, storage.reader)
+        for (id, read) in bundle {
+            let caller: Caller = .connection(connection, requestID: id)
+            if case .read(let key, let placement, let generation, let hash?) = read {
+                let token: Token = view.ring.tokenSpace.token(of: key)
+                if let known = view.knownCopy(withHash: hash, at: token, under: placement, generation),
+                    reader.has(known, at: token.value)
+                {
+                    answerPeer(.same, to: caller)
+                    continue
+                }
+            }
+            pendingEvents.emit(.replicaRequest(read, from: caller))
+        }
+        handleBundle()
     }
 
     func sendBundledAnswers() {

@@ -1,3 +1,4 @@
+import PlantedBugs
 import StateMachines
 
 /// Jobs to run against a head. Running them has no effect, so a driver can do it on any thread.
@@ -27,6 +28,28 @@ package struct GroupBatch: Sendable {
     var doubted: [ReservePart?] = []
     var areWritesHeld: Bool = false
     var fetched: FetchedPages = FetchedPages()
+    /// The round of an ``OwnerReader``; `nil` in the batch of a runner.
+    var round: UInt64?
+
+    /// Runs the programs if that is quick: they are few, small and brief, and all their pages are in memory. Otherwise
+    /// it returns `nil`, and the driver uses ``perform(interpreter:load:isStored:isOver:)``.
+    ///
+    /// - Parameter load: Returns a page if the store has it in memory.
+    package func performIfQuick(
+        isBrief: (_ program: ByteBuffer) -> Bool, interpreter: @escaping GroupInterpreter,
+        load: @escaping (PageName) -> ByteBuffer?
+    ) -> BatchResult? {
+        guard jobs.count <= (round == nil ? 8 : 64), chores.expired.isEmpty, !chores.isForSweep, room.isEmpty,
+            fetched.found.isEmpty, fetched.lost.isEmpty,
+            jobs.allSatisfy({ $0.byteCount <= limits.pageBytes && $0.attempt.map { isBrief($0.program) } ?? true })
+        else { return nil }
+        let result: BatchResult = perform(interpreter: interpreter, load: load)
+        guard case .needsPage(let page) = result.kind else { return result }
+        guard PlantedBug.uncachedPageIsLost.isPlanted else { return nil }
+        var again: GroupBatch = self
+        again.fetched.lost[page] = .rowsAreLost
+        return again.perform(interpreter: interpreter, load: load)
+    }
 
     /// Runs the programs.
     ///
@@ -42,7 +65,8 @@ package struct GroupBatch: Sendable {
         reader.isStored = isStored
         var execution: Execution = Execution(of: self, reader: reader, interpreter: interpreter, isOver: isOver)
         while execution.runNext(), execution.hasRoom {}
-        return BatchResult(group: group, kind: reader.missing.map { .needsPage($0) } ?? .proposes(execution.finish()))
+        let kind: BatchResult.Kind = reader.missing.map { .needsPage($0) } ?? .proposes(execution.finish())
+        return BatchResult(group: group, kind: kind, round: round)
     }
 }
 
@@ -79,4 +103,5 @@ package struct BatchResult: Sendable {
 
     let group: ByteBuffer
     let kind: Kind
+    var round: UInt64?
 }

@@ -44,7 +44,8 @@ struct GroupSender {
     var isIdle: Bool { pending.isEmpty && !hasStrayAttempt }
     var nextDeadline: Instant? { pending.isEmpty ? pausedUntil : alarm.orEarlier(pausedUntil) }
 
-    mutating func submit(_ request: GroupRequest, of client: UInt64, _ context: inout GroupContext) {
+    mutating func submit(_ entry: PendingRequest, _ context: inout GroupContext) {
+        let (request, client): (GroupRequest, UInt64) = (entry.request, entry.client)
         // Waiters leave room for the requests that wake them.
         let share: Int = request.patience > .zero ? 2 : 1
         guard pending.count < GroupLimits.requests / share, byteCount < context.limits.requestBytes / share else {
@@ -52,7 +53,7 @@ struct GroupSender {
         }
         lastNumber += 1
         byteCount += request.program.readableBytes
-        pending[lastNumber] = PendingRequest(request, of: client, at: context.now)
+        pending[lastNumber] = entry
         hold(lastNumber, &context)
     }
 

@@ -7,6 +7,8 @@ public struct ClientWrite: Sendable {
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
+        /// The same at an owner that is not the key's first, which refuses the write if the key has a register.
+        case outOfTurn
         /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
         case replica(Object)
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its

@@ -55,7 +55,7 @@ public final class ObjectStore {
 
     /// The keys that ``noteHeads(_:)`` has named.
     package private(set) var headKeys: [ByteBuffer] = []
-    /// Whether ``forgetLoss()`` has given up records that may be pages. The keepers of groups reset it.
+    /// Whether records are missing or were given up that may be pages. The keepers of groups reset it.
     package var mayHaveLostPages: Bool = false
 
     private let engine: any StorageEngine
@@ -101,6 +101,8 @@ public final class ObjectStore {
         let summaries: [PartitionSummary] = engine.summaries(in: configuration.tokenSpace)
         generation = StoreGeneration(reader: reader)
         reader.changes.open(reader, end: summaries.lazy.map(\.newestSequence).max() ?? 0)
+        // The keepers' records have to be on disk before the loss is forgotten.
+        mayHaveLostPages = !reader.isComplete
         // A store opens even if it cannot write.
         do throws(StorageFailure) {
             try writer.epochs.reserveAtStart()
@@ -154,7 +156,8 @@ public final class ObjectStore {
             switch consume operation {
             case .write(let write):
                 switch write.stage {
-                case .first, .second: return try writer.write(write, wall: wall, through: &gate, into: &batch)
+                case .first, .outOfTurn, .second:
+                    return try writer.write(write, wall: wall, through: &gate, into: &batch)
                 case .discard:
                     return try discard(write, under: reader.generation) ?? PageDiscarder.coordinated
                 case .replica(let object) where PageDiscarder.isOrder(object, for: write.key):

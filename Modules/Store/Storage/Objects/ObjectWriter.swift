@@ -28,6 +28,7 @@ struct ObjectWriter {
         }
         var copy = try batch.localCopy(token: write.token, key: write.key)
         var object = copy.object ?? Object()
+        if case .outOfTurn = write.stage, object.hasRegister { return .refused(.busy) }
         if let recovered = write.recovered { object.merge(recovered) }
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
@@ -92,10 +93,16 @@ struct ObjectWriter {
         let (token, key): (UInt64, ByteBuffer) = (write.token, write.key)
         if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
         let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
+        guard let local = copy.object, let unseen = local.unseen(by: incoming), let dot = incoming.replacingWrite?.dot
+        else { return merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch) }
+        // An atomic operation may have read the write and replaced it. A second write would undo that operation.
+        if local.hasRegister, local.context.contains(dot), !local.siblings.contains(where: { $0.dot == dot }),
+            !PlantedBug.secondWriteUndoesOperation.isPlanted
+        {
+            return .refused(.busy)
+        }
         let result: PreparedOperation = merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
-        guard case .accepted = result, let unseen = copy.object?.unseen(by: incoming),
-            let dot = incoming.replacingWrite?.dot
-        else { return result }
+        guard case .accepted = result else { return result }
         return .storedButUnseen(unseen, by: dot)
     }
 

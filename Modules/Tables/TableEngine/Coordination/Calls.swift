@@ -95,6 +95,7 @@ final class Calls {
         var request: GroupRequest = GroupRequest(
             program: program, isRead: Own.isRead, patience: Own.kind == .prepare ? limits.patience : .zero)
         request.isDeferred = isDeferred && capabilities.sharesCommits
+        request.suitsAnyOwner = Own.kind == .read || Own.kind == .lookUp
         effects.append(.perform(request, group: group.name, call: lastCall))
     }
 

@@ -9,7 +9,7 @@ final class PageRead {
     }
 
     /// The most parts that are read at once.
-    private static let widthLimit: Int = 16
+    private static let widthLimit: Int = 64
 
     private let errand: Errand
     private let completion: Completion<OperationResult>
@@ -89,11 +89,11 @@ final class PageRead {
                 parts = parts.dropFirst()
             }
             guard !parts.isEmpty else { return end(isCut: false) }
-            // As many parts as would fill the page if they are like the last ones.
+            // As many parts as would fill the page if they are like the last ones: 64 empty ones take three rounds.
             let factor: Int = min(
                 room.itemCount / max(before.itemCount - room.itemCount, 1),
                 room.byteCount / max(before.byteCount - room.byteCount, 1))
-            run(width: min(width * min(factor, 3) + 1, Self.widthLimit))
+            run(width: min(width * min(factor, 7) + 1, Self.widthLimit))
         }
     }
 

@@ -95,6 +95,12 @@ enum Read: Step {
         return row
     }
 
+    /// Returns whether an encoded step is one of ``keys(_:)``.
+    static func isOfKeys(_ step: ByteBuffer) -> Bool {
+        var rest: ByteBuffer = step
+        return (try? Bool(decoding: &rest)) == false
+    }
+
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self =
             try buffer.unpack()

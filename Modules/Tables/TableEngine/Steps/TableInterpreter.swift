@@ -193,6 +193,18 @@ package enum TableInterpreter {
         return end
     }
 
+    /// Returns whether a program works on a few items, so that it takes microseconds.
+    package static func isBrief(_ program: ByteBuffer) -> Bool {
+        var rest: ByteBuffer = program
+        _ = readLimit(from: &rest)
+        guard let (number, _): (Int, Int?) = try? (rest.unpack(), rest.unpack()) else { return false }
+        return switch StepKind(rawValue: number) {
+        case .prepare, .decide, .inquire, .resolve: true
+        case .read: Read.isOfKeys(rest)
+        default: false
+        }
+    }
+
     private static func readLimit(from program: inout ByteBuffer) -> Int {
         var rest = program
         guard (try? Int(decoding: &rest)) == limitMark, let limit = try? Int(decoding: &rest) else { return .max }

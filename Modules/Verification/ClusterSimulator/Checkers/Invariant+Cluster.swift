@@ -14,7 +14,7 @@ extension Invariant {
             .backupsKeepWrites, .restoresReviveNothing, .votesAreUnique, .ballotsOutliveReaping, .accessIsOnAMajority,
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
-            .feedsAreComplete, .feedsResume, .sickMembersArePassedOver,
+            .feedsAreComplete, .feedsResume, .sickMembersArePassedOver, .requestsTakeShortestWays,
         ] + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
@@ -164,6 +164,9 @@ extension Invariant {
     package static let sickMembersArePassedOver: Invariant = Invariant(
         "sickMembersArePassedOver",
         "soon after a disk hangs or slows down, or a link breaks, all nodes serve quickly, and one is not ready")
+    package static let requestsTakeShortestWays: Invariant = Invariant(
+        "requestsTakeShortestWays",
+        "a request takes no more round trips than it needs, keeps its order, and does not wait for a far member")
     package static let goodputHolds: Invariant = Invariant(
         "goodputHolds",
         "a flood gets at least 0.7 of the puts that the peak gets, and at most 1 % fail without a refusal")

@@ -122,13 +122,14 @@ final class GroupClients {
             withSecondStep.insert(number)
         }
         let delay: GroupRequest.Endurance = endures ? .busyRunner : .nothing
-        let request: GroupRequest =
+        var request: GroupRequest =
             switch program {
             case .read, .readPin, .snapshot(.hold), .snapshot(.endHold), .snapshot(.compare):
                 GroupRequest(program: bytes, isRead: !isGuessWrong, outlasts: delay)
             case .take: GroupRequest(program: bytes, patience: patience, outlasts: endures ? .outage : .nothing)
             default: GroupRequest(program: bytes, isRead: isGuessWrong, outlasts: delay)
             }
+        request.suitsAnyOwner = number % 4 != 0
         if request.outlasts == .outage { enduring.insert(number) }
         requests.append(
             Request(

@@ -111,7 +111,7 @@ enum PlantedBugList {
             Circumstances(faults: [.partition, .kill, .disconnection], isAtomic: true, hasGroups: true),
             [
                 .flushDropsOtherChanges, .sweepIgnoresPins, .missingPageIsEmpty, .readIsNotConfirmed,
-                .renewalDropsReceipts,
+                .renewalDropsReceipts, .ownerKeepsItsHead, .uncachedPageIsLost,
             ]
         ),
     ]
@@ -154,6 +154,8 @@ enum PlantedBugList {
                 .sickNoteIsNotPassedOn,
             ]
         ),
+        (.distance, [.farMemberCoordinates, .readIgnoresDistance, .distanceIsJudgedAlone]),
+        (.outOfTurn, [.putPassesFirstOwner, .hotKeyIsNotNoticed, .secondWriteUndoesOperation]),
         (.fullDisks, [.promiseUsesRoomForDeletes]),
         (.fullReplicas, [.replicaGuessesIntent]),
         (.drainedDisks, [.fullStoreRefusesWorkers]),
@@ -195,6 +197,7 @@ enum PlantedBugList {
                 .lostSessionIsIgnored, .foreignWriteWakesNobody, .waiterGivesUpInOutage, .sessionEndsInOutage,
                 .longProgramTimesOut, .pinMissesWriteOfItsBatch, .comparisonSkipsBuffers, .endOfPinIgnoresEarlierPin,
                 .endOfPinIgnoresLaterPin, .stoppedArchiveKeepsPins, .fullDiskKeepsPins, .holdsAddUp,
+                .readJoinsEarlierRound,
             ]
         ),
         (

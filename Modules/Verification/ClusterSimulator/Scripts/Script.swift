@@ -70,6 +70,10 @@ package enum Script: String, CaseIterable, Sendable {
     case rollingRestart
     /// A disk hangs or is slow, or a link breaks, under requests at every node (``SickMemberDrill``).
     case sickMember
+    /// All members are far from each other, and then only one is (``DistanceDrill``).
+    case distance
+    /// Owners other than the first coordinate puts (``OutOfTurnScript``).
+    case outOfTurn
     /// Clients go on with atomic operations while all disks are full.
     case fullDisks
     /// The same, while only the proposer has room.
@@ -175,6 +179,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .earlierPlace: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).setPlaceBack() }
         case .stalledFollower: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).stall(seed: seed) }
         case .sickMember: SickMemberDrill(seed: seed).run()
+        case .distance: DistanceDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
         case .security: SecurityDrill(seed: seed).run()
@@ -253,6 +258,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateCopies: try HandoffScripts(key: key).damageOnlyCopy()
         case .staleOwners: try HandoffScripts(key: key).readStaleOwners()
         case .overtakenWrite: try OvertakingScript(key: key).run()
+        case .outOfTurn: try OutOfTurnScript(cluster: cluster).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
         case .stray: try reaping.leaveStray()
@@ -284,7 +290,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
-            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup:
+            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance:
             break
         }
     }

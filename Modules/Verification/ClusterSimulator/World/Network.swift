@@ -15,6 +15,8 @@ final class Network {
     var cloggedUntil: [Int64]
     /// The number of faults that hold back the control lane of each directed pair, requests and responses.
     private(set) var stalledControl: [UInt8]
+    /// The nanoseconds that each packet to or from a host takes in addition, by its index.
+    var remoteness: [Int64]
     /// The directed pairs whose first host cannot connect to the second.
     private(set) var refused: [Int] = []
     private unowned let world: World
@@ -24,6 +26,7 @@ final class Network {
         let none = [UInt8](repeating: 0, count: world.pairCount)
         (blocked, blockedDatagrams, stalledControl) = (none, none, none)
         cloggedUntil = none.map(Int64.init)
+        remoteness = world.options.remoteness
     }
 
     /// The maximum delay of the heavy tail, in nanoseconds.
@@ -43,7 +46,13 @@ final class Network {
 
     /// Returns when a packet that is sent now arrives.
     func arrival(_ pair: Int) -> Int64 {
-        max(world.now, cloggedUntil[pair]) + packetDelay()
+        max(world.now, cloggedUntil[pair]) + packetDelay() + distance(pair)
+    }
+
+    private func distance(_ pair: Int) -> Int64 {
+        guard !remoteness.isEmpty else { return 0 }
+        return [pair / World.pairStride, pair % World.pairStride].filter(remoteness.indices.contains)
+            .map { remoteness[$0] }.max() ?? 0
     }
 
     /// Sends a datagram to the host that has the address.

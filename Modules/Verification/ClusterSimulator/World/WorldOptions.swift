@@ -18,6 +18,8 @@ public struct WorldOptions: Sendable {
     public var isHedging = true
     /// The nanoseconds that a packet takes: the minimum, and the width of the range above it.
     public var packetDelay: (least: Int64, spread: UInt64) = (50_000, 400_000)
+    /// The nanoseconds that packets to and from the first hosts take in addition.
+    var remoteness: [Int64] = []
     /// Whether the requests of clients and the responses take as long as packets. If not, they take no time.
     var hasClientDelay = true
     /// The nanoseconds that a commit takes: the minimum, and the width of the range above it.

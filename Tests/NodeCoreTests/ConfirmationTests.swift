@@ -9,7 +9,7 @@ import Testing
 
 @testable import NodeCore
 
-@Suite struct HeadConfirmationTests {
+@Suite struct ConfirmationTests {
     private static let key = GroupKeys.standard.head(of: ByteBuffer(string: "group"))
     private static let get = GetRequest(key: key, options: RequestOptions(read: .quorum, sloppy: false))
     private static let ids = (1...3).map { NodeID(high: 0, low: UInt64($0)) }
@@ -61,7 +61,7 @@ import Testing
 
         init() throws {
             var configuration = ShardConfiguration()
-            configuration.readsByHash = true
+            configuration.takesShortPaths = true
             shard = RequestShard(configuration: configuration, view: try view())
             read()
             handle(.loaded(own, .success(head)))
@@ -107,43 +107,50 @@ import Testing
         isByIndex: Bool
     ) throws {
         let reader = try Reader()
-        #expect(reader.read() == [.lookUp: 1, .sendHash: 1])
-        #expect(reader.handle(isByIndex ? .matched(reader.own) : .loaded(reader.own, .success(Self.head))).isEmpty)
-        #expect(reader.replies.isEmpty && reader.shard.workCount == 1)
+        #expect(reader.read() == [.lookUp: 1])
+        let steps = reader.handle(isByIndex ? .matched(reader.own) : .loaded(reader.own, .success(Self.head)))
+        #expect(steps == [.sendHash: 1] && reader.replies.isEmpty && reader.shard.workCount == 1)
         #expect(reader.answer(isByIndex ? .same : .copy(Self.head)).isEmpty)
         #expect(reader.replies == [Self.found] && reader.shard.workCount == 0 && reader.shard.nextDeadline == nil)
     }
 
-    @Test func `after any other answer, all holders are read`() throws {
-        let responses: [PeerResponse] = [
-            .copy(Self.copy(round: 2)), .copy(nil), .nonVotingCopy(Self.head), .differentView(.zero), .damaged, .busy,
-        ]
-        for response in responses {
+    @Test func `after an answer that does not count, only the third holder is asked`() throws {
+        for response in [PeerResponse.nonVotingCopy(Self.head), .differentView(.zero), .damaged, .busy] {
             let reader = try Reader()
             reader.read()
             reader.handle(.matched(reader.own))
-            #expect(reader.answer(response) == [.load: 1, .askForCopy: 2], "\(response)")
-            #expect(reader.replies.isEmpty && reader.shard.workCount == 1)
+            #expect(reader.answer(response) == [.askForCopy: 1] && reader.replies.isEmpty, "\(response)")
+            reader.answer(.copy(Self.head))
+            #expect(reader.replies == [Self.found], "\(response)")
         }
     }
 
-    @Test(arguments: ["newer", "damaged", "forgetting"]) func `a doubt about the own copy has the same effect`(
+    @Test(arguments: ["damaged", "forgetting"]) func `after a doubt about the own copy, both others send theirs`(
         doubt: String
     ) throws {
         let reader = try Reader()
         reader.read()
-        reader.answer(.same)
         if doubt == "forgetting" { reader.shard.forgettings = 1 }
-        let copy = Self.copy(round: doubt == "newer" ? 2 : 1)
-        let steps = reader.handle(.loaded(reader.own, doubt == "damaged" ? .failure(.damaged) : .success(copy)))
-        #expect(steps == [.load: 1, .askForCopy: 2] && reader.replies.isEmpty)
+        let steps = reader.handle(.loaded(reader.own, doubt == "damaged" ? .failure(.damaged) : .success(Self.head)))
+        #expect(steps == [.askForCopy: 2] && reader.replies.isEmpty)
     }
 
     @Test(arguments: [true, false]) func `a replica that cannot be reached is not waited for`(wasSent: Bool) throws {
         let reader = try Reader()
         reader.read()
-        let steps = reader.handle(wasSent ? .lost(reader.other.node) : .notSent(reader.other.call))
-        #expect(steps == [.load: 1, .askForCopy: wasSent ? 1 : 2])
+        reader.handle(.matched(reader.own))
+        #expect(reader.handle(wasSent ? .lost(reader.other.node) : .notSent(reader.other.call)) == [.askForCopy: 1])
+    }
+
+    @Test func `an answer still counts after an ordinary read has taken over`() throws {
+        let reader = try Reader()
+        reader.read()
+        for event in [RequestEvent.matched(reader.own), nil] { reader.handle(event) }
+        #expect(reader.handle(nil).isEmpty && reader.now.nanoseconds == ShardConfiguration().fallbackDelay)
+        reader.answer(.same)
+        #expect(reader.replies == [Self.found])
+        for _ in 0..<2 { reader.handle(nil) }
+        #expect(reader.shard.workCount == 0 && reader.shard.nextDeadline == nil)
     }
 
     @Test(arguments: [true, false]) func `a hedge sends the hash too, and either answer counts`(isFirst: Bool) throws {
@@ -161,7 +168,8 @@ import Testing
     @Test func `without a quorum, it ends at its deadline and names the silent replicas`() throws {
         let reader = try Reader()
         reader.read()
-        for event in [RequestEvent.matched(reader.own), nil, nil] { reader.handle(event) }
+        reader.handle(.matched(reader.own))
+        for _ in 0..<100 where reader.replies.isEmpty { reader.handle(nil) }
         guard case .failed(.timeout(2, 1, let missing, .notApplied))? = reader.replies.first else {
             Issue.record("the replies are \(reader.replies)")
             return
@@ -169,32 +177,26 @@ import Testing
         #expect(missing.map(\.name).sorted() == ["2", "3"] && reader.now.nanoseconds == ShardConfiguration().timeout)
     }
 
-    @Test(arguments: ["age", "swap", "catching up", "move"]) func `a head is read in full if there is a reason`(
+    @Test(arguments: ["age", "catching up", "move"]) func `a head is read in full if there is a reason`(
         reason: String
     ) throws {
         let reader = try Reader()
         switch reason {
         case "age": reader.now = reader.now.advanced(by: RecentHeads.duration)
-        case "swap":
-            reader.handle(.request(.atomic(AtomicCommand(AtomicOperation(.delete), on: Self.key)), from: .client(2)))
         case "catching up": reader.handle(.viewChanged(try Self.view(standing: Standing(doubted: .all(of: 32)))))
         default: reader.handle(.viewChanged(try Self.view(holders: 2)))
         }
         #expect(reader.read()[.load] == 1)
     }
 
-    @Test func `a head is not kept without a vote, under a higher promise, or beyond the limit of bytes`() {
-        var promised = Self.head
-        promised.merge(Object(promising: Self.ballot(2)))
+    @Test func `heads are kept up to a limit of bytes, and only for reads of a majority`() {
         var heads = RecentHeads()
-        for copy in [Self.head.visible, promised, Self.copy(round: 1, byteCount: RecentHeads.byteLimit)] {
-            heads.remember(copy, as: Self.key, at: .zero)
-            #expect(heads.head(for: Self.get, at: .zero) == nil)
-        }
+        heads.remember(Self.copy(round: 1, byteCount: RecentHeads.byteLimit), hash: 1, as: Self.key, at: .zero)
+        #expect(heads.head(for: Self.get, at: .zero) == nil)
         // A head that is replaced gives its room back.
         let large = Self.copy(round: 1, byteCount: RecentHeads.byteLimit / 2)
-        for _ in 0..<2 { heads.remember(large, as: Self.key, at: .zero) }
-        #expect(heads.head(for: Self.get, at: .zero)?.hash == large.hash(key: Self.key))
+        for hash: UInt64 in 1...2 { heads.remember(large, hash: hash, as: Self.key, at: .zero) }
+        #expect(heads.head(for: Self.get, at: .zero)?.hash == 2)
         let ofAll = GetRequest(key: Self.key, options: RequestOptions(read: .all, sloppy: false))
         #expect(heads.head(for: ofAll, at: .zero) == nil)
     }
