@@ -24,6 +24,7 @@ struct OwnersRoom {
     private var refusals: [ReservePart?: Int] = [:]
 
     /// Where rows may only be added together with a page. A head shows nothing, because only its proposer refuses it.
+    /// Producers could otherwise fill the head again and again, for removals to flush.
     var doubted: [ReservePart?] { refusals.isEmpty ? [] : [nil, ReservePart.work].filter { refusals[$0] != nil } }
 
     mutating func tick() {

@@ -114,6 +114,8 @@ struct TreeEditor {
 
     /// Returns whether the root's changes can join the *stack*: the pages with one child at the top of the tree. That
     /// rewrites no page. Together they keep to the limits of one buffer, so the space of a group follows its rows.
+    ///
+    /// Stacks at each level would save more bytes, but a read would search two to three times as many pages.
     private func stackHasRoom(for root: Page) throws(GroupFailure) -> Bool {
         var weight = root.rows.weight(of: root.rows.indices)
         var below = root.children[0]
