@@ -4,6 +4,9 @@ import StateMachines
 import TableItems
 
 /// Coordinates a write by two-phase commit, and begins again after a conflict. Most writes end with their first step.
+///
+/// The home of a token rarely has one of the items, so its `Prepare` only creates the record. A record that was made in
+/// advance would save this step, but would let a transaction hold items although its home is down.
 final class Transaction {
     typealias Outcome = (results: [ActionResult], isRepetition: Bool)
 
