@@ -47,6 +47,7 @@ extension Invariant {
     package static let ownersAreTold = Invariant(
         "ownersAreTold",
         "in a cluster at rest every owner has each write whose coordinator is still running, without read repair")
+    /// It asks for no more copies than the members to which an operator has shrunk the cluster.
     package static let enoughCopies = Invariant(
         "enoughCopies", "at every moment an acknowledged write is on W disks, less those that were lost")
     package static let holdersMeet = Invariant(
@@ -54,12 +55,18 @@ extension Invariant {
     package static let newHoldersHaveAll = Invariant(
         "newHoldersHaveAll",
         "a node that becomes a holder of a partition has every strict write acknowledged before it became one")
+    /// It leaves out a host that is down or cannot commit, and an owner that has not been one in its own ring all the
+    /// time.
     package static let handoversAreComplete = Invariant(
         "handoversAreComplete",
         "a former owner stops holding a partition only after every owner has the acknowledged writes that it had")
+    /// It leaves out quarantined values, if damage has hit the records of a store's last two generations.
     package static let damageIsNotAbsence = Invariant(
         "damageIsNotAbsence",
         "however many disks are damaged, an acknowledged value is not read as absent before an operator gives it up")
+    /// It leaves out quarantined values, if damage has hit the records of a store's last two generations. It also
+    /// leaves out reaped deletes if three disks are damaged or lost, and a record that was given up as unreadable if
+    /// another disk has an older one.
     package static let intactIsServed = Invariant(
         "intactIsServed", "in the end each write or delete is served that some disk had intact, or could read later")
     package static let damageHealsOrIsNamed = Invariant(
@@ -82,6 +89,7 @@ extension Invariant {
     package static let plansAreKept = Invariant(
         "plansAreKept",
         "a plan that a node confirms is on its disk, was made for its members, and has only accepted risks")
+    /// The holders are not checked after a disk has lost data.
     package static let departuresAreSafe = Invariant(
         "departuresAreSafe",
         "no member leaves unnoticed; unless an operator accepts it, N remain, and every partition has a holder")
@@ -95,28 +103,40 @@ extension Invariant {
         "a member is evicted only by a majority that has missed it for the whole time, and has its writes")
     package static let digestsAreRight = Invariant(
         "digestsAreRight", "the digest that an index keeps for a partition is that of its entries")
+    /// Not checked in runs without anti-entropy, or while a node runs an earlier release.
     package static let repairConverges = Invariant(
         "repairConverges",
         "in a cluster at rest, anti-entropy gives all owners the merge of their copies, without any read")
+    /// Not checked in runs without anti-entropy, or while a node runs an earlier release. Under load, it needs
+    /// comparisons that settle for 128 ms, and stores that neither reject writes nor have lost data.
     package static let gaugeIsExact = Invariant(
         "gaugeIsExact",
         "each owner counts exactly the keys that differ in a cluster at rest, and the cluster within 1 % under load")
+    /// It leaves out reads with R=1 at a restored or damaged node, and reads at a former member.
     package static let reapedStaysGone = Invariant(
         "reapedStaysGone", "no member in service stores or shows a value that a reaped tombstone has covered")
     package static let onlyTombstonesAreReaped = Invariant(
         "onlyTombstonesAreReaped", "a key is reaped only if all of its values were deleted or have expired")
     package static let tombstonesAreReaped = Invariant(
         "tombstonesAreReaped", "in a cluster at rest, all tombstones are reaped")
+    /// It leaves out members that join in a run with a lost disk. No other rule asks for the writes in copies that were
+    /// given up.
     package static let quarantineHasACause = Invariant(
         "quarantineHasACause", "a store gives up copies only if its disk has failed, or its node was not a member")
+    /// Not checked while another host is down.
     package static let quarantineKeepsValues = Invariant(
         "quarantineKeepsValues", "a value that a store gives up is in its quarantine, unless another store knows it")
+    /// A strict write counts if R + W > N. A sloppy one counts if fewer than W members are missing from the page, and
+    /// the owners have not changed.
     package static let listingsAreComplete = Invariant(
         "listingsAreComplete",
         "a page has each key whose write was acknowledged before it and not deleted, and none whose delete was")
+    /// The consumer's knowledge is not checked after a disk has lost data. Its final map is not checked after two have,
+    /// or while a store is incomplete or a node runs an earlier release.
     package static let feedsAreComplete: Invariant = Invariant(
         "feedsAreComplete",
         "a consumer that has caught up knows each acknowledged write, and its map ends equal to the cluster's")
+    /// Not checked after a disk has lost data, if the owners change, or if the cursor has a possible gap.
     package static let feedsResume: Invariant = Invariant(
         "feedsResume", "neither a pause within the history nor members that are down make a consumer list again")
     package static let incarnationsGrow = Invariant(
@@ -129,7 +149,10 @@ extension Invariant {
     package static let samePlacement = Invariant("samePlacement", "equal memberships give equal placements")
     package static let zonesDistinct = Invariant(
         "zonesDistinct", "the owners of a partition are in different zones, if there are enough zones")
+    /// If a damaged node holds a partition that has too few holders, an operator may have to use `--accept-loss` first.
     package static let comesToRest = Invariant("comesToRest", "in the end no hints, strays or work are left")
+    /// Failed conditions and too many siblings do not count, nor do reads with R=all that meet a damaged copy. At rest,
+    /// these reads succeed too, unless the key is lost. It takes 20 requests in ten seconds to check this rule.
     package static let goodput = Invariant(
         "goodput", "ten seconds after the faults have ended, at least 95 % of the requests succeed")
     package static let roomIsReclaimed = Invariant(
@@ -152,13 +175,17 @@ extension Invariant {
         "a token, a revocation or the requirement of TLS is on a majority of the disks when it is acknowledged")
     package static let tokensAreKept: Invariant = Invariant(
         "tokensAreKept", "in the end an acknowledged token is valid at every member, unless an operator has revoked it")
+    /// A node that has heard from a majority also knows the revocation, unless joins or restores have left that on a
+    /// minority of the disks.
     package static let revocationsHold: Invariant = Invariant(
         "revocationsHold",
         "in the end an acknowledged revocation holds at every member, and a running node never takes one back")
+    /// A node whose disk was restored to one that allows plaintext is exempt until it has caught up.
     package static let plaintextStaysOff: Invariant = Invariant(
         "plaintextStaysOff", "once no member allows plaintext, no node allows it again, not even a new one")
     package static let nobodyIsLockedOut: Invariant = Invariant(
         "nobodyIsLockedOut", "during the switch to TLS and a rotation of the secret, any two members can connect")
+    /// They may go on sending while a member has no secret.
     package static let ledgersComeToRest: Invariant = Invariant(
         "ledgersComeToRest", "in the end all members have the same ledger on disk, and stop sending it")
     package static let sickMembersArePassedOver: Invariant = Invariant(
@@ -248,6 +275,8 @@ extension Invariant {
         "reserveIsKept", "a full store refuses producers, and in the end also workers that keep their results")
     package static let pointsAreOfOneInstant: Invariant = Invariant(
         "pointsAreOfOneInstant", "the tables and databases of a point or a snapshot are of one instant of its making")
+    /// It does not ask for writes after a disk has lost data, nor for those since the last point whose feed has heard
+    /// all members.
     package static let pointsHaveTheKeys: Invariant = Invariant(
         "pointsHaveTheKeys", "a point has each strict write from before it began, and none from after its time")
     package static let archivesVerify: Invariant = Invariant(
@@ -264,6 +293,7 @@ extension Invariant {
         "gapsAreTrue", "an accepted time gives a state of shortly before it, and a quick takeover leaves no gap")
     package static let archiveStatusIsTrue: Invariant = Invariant(
         "archiveStatusIsTrue", "the status of an archive names only what is in the bucket, and reports an outage")
+    /// Not checked while a store is damaged or a node runs an earlier release.
     package static let archivesCatchUp: Invariant = Invariant(
         "archivesCatchUp", "after the faults a whole point equals the cluster, and then no data is uploaded")
     package static let archivesLeaveNothing: Invariant = Invariant(

@@ -44,7 +44,7 @@ struct RulesInForce {
     private var ofArchive: [Invariant] { run.archive == nil ? [] : Invariant.ofArchives }
 
     /// For each of the main causes because of which the run has not checked some rules to its end, a line that names
-    /// them. <doc:RulesAndFaults> has further exceptions of single rules.
+    /// them. Further exceptions of single rules are in the comments of `Invariant+Cluster.swift`.
     var exceptions: [String] {
         let all: [(cause: String, applies: Bool, rules: [Invariant])] = [
             ("strict requests without majorities", !usesMajorities, [.linearizable]),

@@ -44,6 +44,9 @@ public enum FaultKind: String, CaseIterable, Sendable {
     case kill
     /// A machine loses power, possibly between the effects of an event or between two calls to the disk. Data that was
     /// not synced is lost: all of it, some blocks, or parts of blocks.
+    ///
+    /// With the durability `interval`, this and ``massRestart`` only kill the process, because acknowledged writes
+    /// could be lost.
     case powerCut
     /// All machines lose power at once.
     case massRestart

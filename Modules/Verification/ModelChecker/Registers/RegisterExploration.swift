@@ -2,6 +2,10 @@
 /// and checks that what the clients get is linearizable.
 ///
 /// The search goes breadth first, so a counterexample is as short as possible.
+///
+/// A message that is late or lost is a step that happens later or never, and an answer that does not count is taken for
+/// lost. With a wiped or restored disk, `leave` and `replace` have the same owners and holders as `join`, so its
+/// searches stand for them.
 package struct RegisterExploration {
     package struct Result: Sendable {
         /// Different states found.
