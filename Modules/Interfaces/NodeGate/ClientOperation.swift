@@ -5,6 +5,8 @@ import DynamoProtocol
 import NIOCore
 
 /// What a client asks of a node, in the same terms for every interface.
+///
+/// The class of its work follows from its kind. It is not in the context, so that an interface cannot choose it.
 package struct ClientOperation: Hashable, Sendable {
     /// What an operation does. One that changes something never shares its kind with one that only looks.
     package enum Kind: CaseIterable, Sendable {
