@@ -23,9 +23,11 @@ struct LossDrill {
 
     private let cluster: LossyCluster
     private let group: TableGroup
+    private let givesUpPages: Bool
 
     init(hasStream: Bool = false, seed: UInt64) {
         cluster = LossyCluster(logs: hasStream ? TableGroup.logs : [], seed: seed)
+        givesUpPages = seed % 4 < 2
         if hasStream {
             group = seed % 2 == 1 ? StreamUser.log : .shard(0)
         } else {
@@ -48,8 +50,8 @@ struct LossDrill {
                 _ = execute(ScrubProgram.request(from: .init()).program, on: name)
             }
             try awaitReports()
-            // By then, the stores have given up their damaged pages.
-            cluster.run(for: 20)
+            // The alarm outlasts a restart, also once the stores have given up their damaged pages.
+            if givesUpPages { try cluster.giveUpDamagedPages() }
             try cluster.restart()
             try awaitReports()
             try clearDatabase()

@@ -74,6 +74,13 @@ final class LossyCluster: TableCluster {
         try restart(damaging: groups.flatMap { drawRecords(of: $0) })
     }
 
+    /// Lets each store do what it does once the other holders have had no copy of its damaged pages.
+    func giveUpDamagedPages() throws(Violation) {
+        run(for: 20)
+        for node in scripted.nodes { try scripted.starting { try node.store.forgetLoss() } }
+        run(for: 20)
+    }
+
     func restart(damaging keys: [ByteBuffer] = []) throws(Violation) {
         for host in world.hosts {
             try scripted.starting { try host.node?.close() }

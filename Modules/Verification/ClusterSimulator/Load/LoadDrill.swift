@@ -65,7 +65,9 @@ struct LoadDrill {
     /// The habit of the greedy connections, and how many of them reach the peak.
     private var load: (habit: LoadedCluster.Habit, peak: Int) {
         switch flood {
-        case .smallValues, .tokens, .distantReplicas: (LoadedCluster.Habit(), 90)
+        case .smallValues, .tokens: (LoadedCluster.Habit(), 90)
+        // Among few keys, only the flood's puts would overlap, and take a second round trip.
+        case .distantReplicas: (LoadedCluster.Habit(keyCount: 100_000), 90)
         case .largeValues: (LoadedCluster.Habit(valueBytes: 128 << 10), 6)
         case .pipelines: (LoadedCluster.Habit(depth: 16), 6)
         case .hotKey: (LoadedCluster.Habit(keyCount: 1), 60)

@@ -154,7 +154,7 @@ enum PlantedBugList {
                 .sickNoteIsNotPassedOn,
             ]
         ),
-        (.distance, [.farMemberCoordinates, .readIgnoresDistance, .distanceIsJudgedAlone]),
+        (.distance, [.farMemberCoordinates, .readIgnoresDistance, .distanceIsJudgedAlone, .readJoinsEarlierRound]),
         (.outOfTurn, [.putPassesFirstOwner, .hotKeyIsNotNoticed, .secondWriteUndoesOperation]),
         (.fullDisks, [.promiseUsesRoomForDeletes]),
         (.fullReplicas, [.replicaGuessesIntent]),
@@ -197,7 +197,6 @@ enum PlantedBugList {
                 .lostSessionIsIgnored, .foreignWriteWakesNobody, .waiterGivesUpInOutage, .sessionEndsInOutage,
                 .longProgramTimesOut, .pinMissesWriteOfItsBatch, .comparisonSkipsBuffers, .endOfPinIgnoresEarlierPin,
                 .endOfPinIgnoresLaterPin, .stoppedArchiveKeepsPins, .fullDiskKeepsPins, .holdsAddUp,
-                .readJoinsEarlierRound,
             ]
         ),
         (

@@ -28,7 +28,7 @@ struct DistanceDrill {
         cluster.world.groups = HostedGroups.Configuration(keys: .standard, limits: GroupLimits()) { _ in
             { (program, rows) throws(GroupFailure) in
                 if program.readableBytes > 0 { try rows.set(Self.group, to: program) }
-                return ProgramEnd(ByteBuffer())
+                return ProgramEnd(try rows.value(for: Self.group) ?? ByteBuffer())
             }
         }
     }
@@ -81,6 +81,23 @@ struct DistanceDrill {
                     try expect(work, on: key, at: host, takes: 0...0)
                 }
             }
+        }
+        try overtakeReads(at: far, from: ScriptedKey(headOf: "drill", in: cluster).owners[1])
+    }
+
+    /// A write ends while the far owner still waits for an earlier read of the head. Its next read must see the write.
+    private func overtakeReads(at far: SimulatedHost, from near: SimulatedHost) throws(Violation) {
+        var read = GroupRequest(program: ByteBuffer(), isRead: true)
+        read.suitsAnyOwner = true
+        for lead in stride(from: Int64(10), to: 80, by: 10) {
+            _ = cluster.submit(read, for: Self.group, to: far.index)
+            cluster.run(for: lead)
+            let value = ByteBuffer(string: "after \(lead) ms")
+            guard perform(.groupWrite, on: value, at: near) else { throw Violation(.goodput, "a write fails") }
+            guard case .done(value)? = cluster.ask(read, on: Self.group, of: far) else {
+                throw Violation(.groupsAreLinearizable, "the far owner misses a write \(lead) ms after another read")
+            }
+            cluster.run(for: 1000)
         }
     }
 
