@@ -16,7 +16,7 @@ import Testing
         throws
         -> Bool
     {
-        let members = (1...3).map { number in
+        let members = (1...3).map { (number: UInt64) in
             var member = Member(
                 id: NodeID(high: 0, low: number), name: "\(number)", host: "h", port: 7400, state: .up,
                 holdings: .all(of: 32))
