@@ -43,9 +43,11 @@ extension Setting {
     fileprivate var option: Any {
         isRepeatable
             ? Option<[String]>(
-                wrappedValue: [], name: .customLong(key), parsing: .singleValue, help: help, completion: completionKind)
-            : Option<String?>(name: .customLong(key), help: help, completion: completionKind)
+                wrappedValue: [], name: flags, parsing: .singleValue, help: help, completion: completionKind)
+            : Option<String?>(name: flags, help: help, completion: completionKind)
     }
+
+    private var flags: NameSpecification { NameSpecification(names.map { .customLong($0) }) }
 
     private var help: ArgumentHelp {
         let ending = defaultText.map { " (default: \($0))" } ?? ""

@@ -26,7 +26,7 @@ new_port
 refused "a port in use" "$first.*(in use|taken)|(in use|taken).*$first" --port "$first" --data-dir "$folder/other"
 refused "an HTTP port in use" "port $first is in use.*--http-port" \
     --port "$port" --http-port "$first" --data-dir "$folder/other"
-refused "a Redis port in use" "port $first is in use.*--resp-port" \
+refused "a Redis port in use" "port $first is in use.*--redis-port" \
     --port "$port" --resp-port "$first" --data-dir "$folder/other"
 [[ ! -e $folder/other/identity ]] || fail "a start that was rejected for a port has created a cluster"
 refused "a data directory in use" "in use" --port "$port" --data-dir "$folder/first"

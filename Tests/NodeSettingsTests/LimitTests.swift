@@ -91,7 +91,7 @@ import Testing
         Limit("redis-atomic-time-limit", accepted: ["10ms", "5m"], rejected: ["9ms", "301s"]),
         Limit("invocation-ids", accepted: ["trust", "ignore"], rejected: words + ["on"]),
         Limit("table-shards", accepted: ["1", "2", "256"], rejected: ["0", "3", "512"]),
-        Limit("disks-are-encrypted", accepted: ["true", "false"], rejected: ["yes", "1", "on"]),
+        Limit("disks-are-encrypted", accepted: ["true", "false", "on", "off"], rejected: ["yes", "1"]),
         Limit(
             "allow-origin", accepted: ["http://a", "https://a.example:8443", "http://[::1]:3000", "http://127.0.0.1"],
             rejected: [

@@ -31,8 +31,8 @@ private struct Kettle: Configurable, SettingSection {
 
     @Test func `the help has all settings that this build supports, and no others`() {
         let flags = NodeCommand.helpMessage(columns: 100).split(separator: "\n")
-            .filter { $0.hasPrefix("  --") }.map { $0.dropFirst(2).prefix { $0 != " " } }
-        let served = DaemonConfiguration.settings.filter { $0.unavailability == nil }.map(\.flag)
+            .filter { $0.hasPrefix("  --") }.flatMap { $0.split { ", ".contains($0) }.prefix { $0.hasPrefix("--") } }
+        let served = DaemonConfiguration.settings.filter { $0.unavailability == nil }.flatMap(\.names).map { "--\($0)" }
         #expect(Set(flags) == Set((served + ["--print-config", "--version"]).map { $0[...] }))
     }
 

@@ -34,14 +34,15 @@ let goldenHelp = """
       --advertise <host>      The address at which other nodes reach this one. (default: the host)
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
-      --resp-port <port>      The port of the Redis protocol; 0 disables it. (default: port + 2)
+      --redis-port, --resp-port <port>
+                              The port of the Redis protocol; 0 disables it. (default: port + 2)
       --redis-atomic-port <port>
                               The port that is one standalone Redis, for job queues. (default: none)
       --redis-sentinel-port <port>
                               The port of Redis Sentinel, for the atomic port. (default: none)
       --redis-sentinel-name <name>
                               The master's name at the Sentinel port. (default: mymaster)
-      --resp-advertise <host:port>
+      --redis-advertise, --resp-advertise <host:port>
                               The only address that clients of Redis Cluster are given, behind a port
                               mapping or a proxy. (default: none)
       --seed <host[:port]>    A member of the cluster to join; may be repeated. Without one, the node
@@ -72,7 +73,8 @@ let goldenHelp = """
                               copies and zones remain. (default: never)
 
     STORAGE:
-      --data-dir <directory>  The directory of the data and of the node's identity. (default:
+      --data-dir, --data <directory>
+                              The directory of the data and of the node's identity. (default:
                               toystore-data/<host>-<port>)
       --engine <log|memory>   The storage engine. With memory, all data is lost when the node stops.
                               (default: log)
@@ -154,7 +156,7 @@ let goldenHelp = """
                               (default: trust)
       --table-shards <number> The number of shards that all tables share. The first table fixes it.
                               (default: 64)
-      --disks-are-encrypted <true|false>
+      --disks-are-encrypted <on|off>
                               Declares that you have encrypted the data's disk, so that tables may ask
                               for encryption. (default: false)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;

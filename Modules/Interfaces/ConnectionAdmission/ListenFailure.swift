@@ -60,7 +60,7 @@ extension ListenFailure: CustomStringConvertible {
             case .rpc: ("listen", "--port")
             case .gossip: ("receive gossip over UDP", "--port")
             case .http: ("serve HTTP", "--http-port (0 disables HTTP)")
-            case .redis: ("serve the Redis protocol", "--resp-port (0 disables the protocol)")
+            case .redis: ("serve the Redis protocol", "--redis-port (0 disables the protocol)")
             }
         return description(of: purpose, flag: flag)
     }

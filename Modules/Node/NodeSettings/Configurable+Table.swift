@@ -3,7 +3,8 @@ extension Configurable {
     public static var table: String {
         let rows = settings.filter { $0.unavailability == nil }.map { setting in
             [
-                "`\(setting.key)`", setting.defaultText.map(escaped) ?? "", escaped(setting.allowed),
+                setting.names.map { "`\($0)`" }.joined(separator: ", "), setting.defaultText.map(escaped) ?? "",
+                escaped(setting.allowed),
                 escaped(setting.summary),
             ]
         }

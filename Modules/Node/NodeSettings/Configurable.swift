@@ -53,10 +53,11 @@ extension Configurable {
         var layer = SettingLayer()
         // Sorted, so that the same mistake is always reported first.
         for (key, texts) in arguments.sorted(by: { $0.key < $1.key }) {
-            guard settings.contains(where: { $0.key == key }) else {
-                throw ConfigurationFailure(origin: .flag(key), problem: .unknown(nearest: setting(near: key)?.flag))
+            guard let setting = settings.first(where: { $0.names.contains(key) }) else {
+                throw ConfigurationFailure(
+                    origin: .flag(key), problem: .unknown(nearest: Self.setting(near: key)?.flag))
             }
-            layer[key] = texts.map { GivenValue(text: $0, origin: .flag(key)) }
+            layer[setting.key, default: []] += texts.map { GivenValue(text: $0, origin: .flag(key)) }
         }
         return layer
     }
@@ -71,12 +72,13 @@ extension Configurable {
                 guard settings.contains(where: { $0.variable == service + "_PORT" }) else { continue }
                 throw ConfigurationFailure(origin: origin, problem: .injected)
             }
-            guard let setting = settings.first(where: { $0.variable == variable }) else {
+            guard let setting = settings.first(where: { $0.names.map(SettingVariable.variable).contains(variable) })
+            else {
                 let nearest = setting(near: String(variable.dropFirst(SettingVariable.prefix.count)))
                 throw ConfigurationFailure(origin: origin, problem: .unknown(nearest: nearest?.variable))
             }
             let texts = setting.isRepeatable ? SettingVariable.values(in: text) : [text]
-            layer[setting.key] = texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
+            layer[setting.key, default: []] += texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
         }
         return layer
     }

@@ -37,6 +37,9 @@ struct ConfigurationFile<Configuration: Configurable> {
         for (key, value) in mapping {
             guard case .scalar(let name) = key else { throw malformed("a key must be a single word", key) }
             let setting = try setting(named: name.string, key)
+            guard layer[setting.key] == nil else {
+                throw ConfigurationFailure(origin: origin(key, name.string), problem: .repeated)
+            }
             layer[setting.key] = try values(of: setting, value, after: key)
         }
         return layer
@@ -44,7 +47,7 @@ struct ConfigurationFile<Configuration: Configurable> {
 
     private func setting(named name: String, _ key: Node) throws(ConfigurationFailure) -> Setting<Configuration> {
         let origin = origin(key, name)
-        guard let setting = Configuration.settings.first(where: { $0.key == name }) else {
+        guard let setting = Configuration.settings.first(where: { $0.names.contains(name) }) else {
             let nearest = Configuration.setting(near: name)
             throw ConfigurationFailure(origin: origin, problem: .unknown(nearest: nearest?.key))
         }

@@ -31,7 +31,8 @@ extension DaemonConfiguration: Configurable {
                 "The port of HTTP; 0 disables it."),
             Setting(
                 "resp-port", \.server.respPort, .port(from: 0), default: "port + 2",
-                "The port of the Redis protocol; 0 disables it."),
+                "The port of the Redis protocol; 0 disables it."
+            ).renamed(to: "redis-port"),
             Setting(
                 "redis-atomic-port", \.server.atomicRedisPort, .port(from: 0), default: "none",
                 "The port that is one standalone Redis, for job queues."),
@@ -43,7 +44,8 @@ extension DaemonConfiguration: Configurable {
                 "The master's name at the Sentinel port."),
             Setting(
                 "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
-                "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."),
+                "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."
+            ).renamed(to: "redis-advertise"),
             Setting(
                 "seed", each: \.server.seeds, .endpoint, plural: "seeds",
                 "A member of the cluster to join; may be repeated. Without one, the node creates a cluster."),
@@ -104,7 +106,8 @@ extension DaemonConfiguration: Configurable {
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
                 "data-dir", \.server.dataDirectory, .path(.directory), default: "toystore-data/<host>-<port>",
-                "The directory of the data and of the node's identity."),
+                "The directory of the data and of the node's identity."
+            ).alsoNamed("data"),
             Setting(
                 "engine", \.server.engine,
                 .choice.refusing("rocksdb", because: "this build does not have the engine rocksdb"),

@@ -17,6 +17,11 @@ public struct Setting<Configuration: Configurable>: Sendable {
     /// Whether the setting may be given several times, and then has several values.
     public let isRepeatable: Bool
 
+    /// The name that the help and the manual show, if it is not the key. A printed configuration has the key, so that
+    /// earlier releases can read it.
+    private var laterName: String?
+    private var aliases: [String] = []
+
     let role: Role
     private let statedDefault: String?
     /// The values that this build does not support, each with the reason.
@@ -136,8 +141,23 @@ extension Setting {
     public var flag: String { SettingOrigin.flag(key).description }
 
     /// The environment variable: `TOYSTORE_HTTP_PORT`.
-    public var variable: String {
-        SettingVariable.prefix + String(key.uppercased().map { $0 == "-" ? "_" : $0 })
+    public var variable: String { SettingVariable.variable(of: key) }
+
+    /// The names by which the setting can be given, the usual one first.
+    package var names: [String] { (laterName.map { [$0] } ?? []) + [key] + aliases }
+
+    /// Returns the setting with a new usual name. The key remains valid.
+    func renamed(to name: String) -> Setting {
+        var setting = self
+        setting.laterName = name
+        return setting
+    }
+
+    /// Returns the setting with a further name.
+    func alsoNamed(_ alias: String) -> Setting {
+        var setting = self
+        setting.aliases.append(alias)
+        return setting
     }
 
     /// Why this build does not support the setting, or `nil` if it does.

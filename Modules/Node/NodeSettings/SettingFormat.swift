@@ -103,10 +103,10 @@ extension SettingFormat<Bool> {
         valueName: "on|off", allowed: "on, off", completion: .words(["on", "off"]),
         parse: { $0 == "on" ? true : $0 == "off" ? false : nil }, print: { $0 ? "on" : "off" })
 
-    /// `true` or `false`, for a setting whose name is a statement.
+    /// A switch that earlier releases know only as `true` or `false`, and that is therefore printed so.
     static let trueOrFalse: SettingFormat = SettingFormat(
-        valueName: "true|false", allowed: "true, false", completion: .words(["true", "false"]),
-        parse: { Bool($0) }, print: { String($0) })
+        valueName: "on|off", allowed: "on, off, true, false", completion: .words(["on", "off"]),
+        parse: { onOrOff.parse($0) ?? Bool($0) }, print: { String($0) })
 }
 
 extension SettingFormat where Value: CaseIterable & RawRepresentable<String> & SendableMetatype {

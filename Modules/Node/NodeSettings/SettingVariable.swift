@@ -5,6 +5,11 @@ enum SettingVariable {
     /// The variables with this prefix that are not settings, but only for the command line `toystore`.
     private static let commandLine = ["TOYSTORE_NODE", "TOYSTORE_TOKEN", "TOYSTORE_FENCE"]
 
+    /// Returns the variable for the name of a setting.
+    static func variable(of name: String) -> String {
+        prefix + String(name.uppercased().map { $0 == "-" ? "_" : $0 })
+    }
+
     /// Returns whether a variable is meant to be a setting.
     static func isSetting(_ variable: String) -> Bool {
         variable.hasPrefix(prefix) && !commandLine.contains(variable)
