@@ -173,14 +173,15 @@ private struct NodeProcess: Service {
     private func announce(_ server: NodeServer) async {
         let members = await server.memberCount()
         SystemdNotification.ready.send(logger: log.logger)
-        await log.announce([
-            "name": "\(server.name)", "rpc": "\(server.endpoint)",
-            "http": "\(configuration.httpEndpoint?.description ?? "off")",
-            "resp": "\(configuration.redisEndpoint?.description ?? "off")", "members": .stringConvertible(members),
-            // Last, because programs may read the others by their positions.
-            "atomic": configuration.atomicRedisEndpoint.map { "\($0)" },
-            "sentinel": configuration.sentinelEndpoint.map { "\($0)" },
-        ])
+        await log.announce(
+            [
+                "name": "\(server.name)", "rpc": "\(server.endpoint)",
+                "http": "\(configuration.httpEndpoint?.description ?? "off")",
+                "resp": "\(configuration.redisEndpoint?.description ?? "off")", "members": .stringConvertible(members),
+                // Last, because programs may read the others by their positions.
+                "atomic": configuration.atomicRedisEndpoint.map { "\($0)" },
+                "sentinel": configuration.sentinelEndpoint.map { "\($0)" },
+            ], Welcome(configuration: configuration, endpoint: server.endpoint, members: members))
     }
 }
 

@@ -38,8 +38,9 @@ public struct NodeLog: Sendable {
         self.output = output
     }
 
-    /// Writes the line `ready name=…`, or the same as a JSON object, to standard output. It omits what is `nil`.
-    func announce(_ facts: KeyValuePairs<String, Logger.MetadataValue?>) async {
+    /// Writes the line `ready name=…`, or the same as a JSON object, to standard output. It omits what is `nil`. On a
+    /// terminal, the welcome follows the text.
+    func announce(_ facts: KeyValuePairs<String, Logger.MetadataValue?>, _ welcome: Welcome) async {
         let fields = facts.compactMap { name, value in value.map { (name, $0) } }
         let line =
             switch format {
@@ -52,6 +53,7 @@ public struct NodeLog: Sendable {
             }
         let output = LineOutput.log(to: .standardOutput, of: node, as: format)
         output.write(line)
+        if format == .text, isatty(STDOUT_FILENO) == 1 { output.write(Array(welcome.text.utf8)) }
         // Another thread writes the line. If the descriptor can be written at all, that takes far less than a second.
         guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
         if let obstacle = output.obstacle {

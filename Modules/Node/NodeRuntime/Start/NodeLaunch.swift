@@ -61,11 +61,13 @@ struct NodeLaunch {
                 loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), inquiries: port.inquiries,
                 responder: port.responder, observers: environment.observers)
             let (home, unconfirmedSeeds): (NodeHome, [Endpoint]) = try await runner.run()
+            let isFounder: Bool = !contents.isOfMember && home.record?.state == .up
+            introduce(as: contents.isOfMember ? "continues in" : isFounder ? "has created" : "has joined")
             warnOfQuorums(above: home.ring.replicas)
 
             let assembly: NodeAssembly = NodeAssembly(
                 environment: environment, home: home, directory: directory, port: port, endpoint: endpoint,
-                security: security, isFounder: !contents.isOfMember && home.record?.state == .up)
+                security: security, isFounder: isFounder)
             return try await assembly.start(watching: unconfirmedSeeds, nameWatch: nameWatch)
         } catch {
             nameWatch?.cancel()
@@ -83,6 +85,16 @@ struct NodeLaunch {
         let start: NodeStart = NodeStart(configuration, directory: configuration.directory, contents: contents)
         if let refusal = start.refusalOfDirectory { throw StartFailure(refusal) }
         return (directory, contents)
+    }
+
+    private func introduce(as action: String) {
+        var place: String = configuration.engine == .memory ? "memory" : configuration.directory
+        if configuration.engine != .memory, let absolute = realpath(place, nil) {
+            place = String(cString: absolute)
+            free(absolute)
+        }
+        logger.notice(
+            "Toystore \(Release.version) \(action) the cluster \"\(configuration.cluster)\"; its data is in \(place)")
     }
 
     /// Warns of a default R or W that no request can meet. The node still starts, because requests can set their own.
