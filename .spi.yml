@@ -6,4 +6,4 @@ builder:
          ClusterSimulator, ConnectionAdmission, Coordinator, Gossip, Hashing, Histories, ModelChecker, NodeCore,
          NodeDashboard, NodeHTTPAPI, NodeMetrics, NodeRedisAPI, NodeRuntime, NodeSettings, PosixDisk, RPC, Reaping,
          Reconciliation, ReplicaHandoff, RequestTracing, Ring, StateMachines, Storage, Teardown, TraceExport,
-         VirtualDisk, VirtualTime, WireFormat]
+         VirtualDisk, VirtualTime, WireFormat, GossipNetwork, AsyncCoordinator]

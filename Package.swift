@@ -96,7 +96,7 @@ let package = Package(
         library("Gossip"), library("Reconciliation"), library("AntiEntropy"), library("Reaping"),
         library("Coordinator"), library("ReplicaHandoff"), library("Histories"), library("Storage"),
         library("VirtualDisk"), library("WireFormat"), library("ClusterAdministration"),
-        library("PosixDisk"),
+        library("PosixDisk"), library("GossipNetwork"), library("AsyncCoordinator"),
         library("NodeCore"), library("Backup"),
         library("ConnectionAdmission"), library("AsyncNodeService"), library("RPC"), library("NodeHTTPAPI"),
         library("RequestTracing"), library("TraceExport"), library("NodeDashboard"), library("NodeMetrics"),
@@ -338,6 +338,12 @@ let package = Package(
             "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, nioEmbedded]),
         module(
+            "GossipNetwork", in: "Libraries",
+            ["StateMachines", "Gossip", "ConnectionAdmission", "RPC", nioCore, nioPosix]),
+        tests("GossipNetwork", ["StateMachines", "Gossip", "RPC"]),
+        module("AsyncCoordinator", in: "Libraries", ["StateMachines", "Causality", "Coordinator"]),
+        tests("AsyncCoordinator", ["StateMachines", "Causality", "Coordinator"]),
+        module(
             "NodeSecurity", in: "Security",
             [
                 "StateMachines", "AccessControl", "Storage", "WireFormat", "NodeCore", "ClusterSecrets", "NodeGate",
@@ -435,7 +441,7 @@ let package = Package(
                 "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces",
+                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces", "GossipNetwork",
             ]),
         tests(
             "NodeRuntime",
@@ -599,8 +605,7 @@ let package = Package(
         .testTarget(
             name: "ExamplesTests",
             dependencies: [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Toystore",
-                "Storage", "PosixDisk", "RPC", "WireFormat", nioCore, nioPosix,
+                "StateMachines", "Causality", "Coordinator", "Toystore", nioCore,
             ], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
         .testTarget(
             name: "TeardownExamplesTests", dependencies: ["StateMachines", "Causality", "Coordinator", "Teardown"],

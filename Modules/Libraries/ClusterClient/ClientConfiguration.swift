@@ -2,7 +2,7 @@ import ClusterSecrets
 import Coordinator
 public import CoreMetrics
 public import RPC
-public import StateMachines
+import StateMachines
 
 /// The limits, timeouts and retries of a ``ToystoreClient``.
 public struct ClientConfiguration: Sendable {

@@ -1,5 +1,5 @@
 public import Coordinator
-public import StateMachines
+import StateMachines
 
 /// The keys of a store in the order of their tokens. It requests one page at a time, when that is needed.
 ///

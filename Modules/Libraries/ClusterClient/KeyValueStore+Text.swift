@@ -1,6 +1,6 @@
 public import Causality
 public import Coordinator
-public import StateMachines
+import StateMachines
 
 extension KeyValueStore {
     /// Reads the key whose bytes are `key` in UTF-8.

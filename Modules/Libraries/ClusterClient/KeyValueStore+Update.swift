@@ -1,6 +1,6 @@
 import Causality
 public import Coordinator
-public import StateMachines
+import StateMachines
 
 extension KeyValueStore {
     /// Reads a key, lets `merge` compute its next value from its siblings, and writes that in their place.

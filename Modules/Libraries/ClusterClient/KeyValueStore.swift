@@ -1,7 +1,7 @@
 public import Causality
 public import Coordinator
 public import KeyQueries
-public import StateMachines
+import StateMachines
 
 /// A key-value store: a cluster behind a ``ToystoreClient``, or a node in the same process. Code that takes
 /// `some KeyValueStore` can run with a cluster and be tested with an embedded node.

@@ -1,6 +1,6 @@
 public import Causality
 package import Coordinator
-public import StateMachines
+import StateMachines
 
 /// The result of a read.
 public struct ReadResult: Sendable, Equatable {

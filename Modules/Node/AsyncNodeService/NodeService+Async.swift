@@ -1,6 +1,6 @@
 public import Coordinator
 public import NodeCore
-public import StateMachines
+import StateMachines
 
 extension NodeService {
     /// Serves a client's request, and returns the response. The node does not have to be a replica of the key.

@@ -1,5 +1,5 @@
 import Hashing
-public import StateMachines
+import StateMachines
 
 extension Object {
     /// Returns a 64-bit hash of this state of a key, for the comparison of copies: the first word of Murmur3 over the

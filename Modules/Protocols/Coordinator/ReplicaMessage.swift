@@ -1,6 +1,6 @@
 public import Causality
 public import Ring
-public import StateMachines
+import StateMachines
 
 /// A request from one node to another about one key.
 public enum ReplicaRequest: Equatable, Sendable {

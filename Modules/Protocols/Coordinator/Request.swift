@@ -1,5 +1,5 @@
 public import Causality
-public import StateMachines
+import StateMachines
 
 /// A request that a client can send to any node.
 public enum Request: Equatable, Sendable {

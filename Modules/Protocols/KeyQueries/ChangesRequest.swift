@@ -1,5 +1,5 @@
 import Coordinator
-public import StateMachines
+import StateMachines
 
 /// A request for the keys that have changed since a cursor.
 public struct ChangesRequest: Hashable, Sendable {

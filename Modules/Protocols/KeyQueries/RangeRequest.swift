@@ -1,6 +1,6 @@
 import Causality
 public import Coordinator
-public import StateMachines
+import StateMachines
 
 /// A request for one page of keys in the order of their bytes.
 public struct RangeRequest: Hashable, Sendable {

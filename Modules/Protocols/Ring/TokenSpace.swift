@@ -1,5 +1,5 @@
 public import Hashing
-public import StateMachines
+import StateMachines
 
 /// The tokens of all keys, and their division into partitions of equal size. The top bits of a token are the index of
 /// its partition.

@@ -1,5 +1,5 @@
 import Hashing
-package import StateMachines
+import StateMachines
 import Storage
 
 /// A file of a backup that the command line writes chunk by chunk.

@@ -3,7 +3,7 @@ import Hashing
 import PlantedBugs
 public import ReplicaHandoff
 public import Ring
-public import StateMachines
+import StateMachines
 public import Storage
 
 /// What a member does with copies from a backup.

@@ -1,7 +1,7 @@
 import Causality
 import ReplicaHandoff
 public import Ring
-public import StateMachines
+import StateMachines
 
 /// Brings some keys of a backup into a cluster.
 ///

@@ -1,6 +1,6 @@
 public import Causality
 public import Ring
-public import StateMachines
+import StateMachines
 
 /// A key with its object, as one node sends it to another.
 public struct TransferEntry: Equatable, Sendable {

@@ -1,6 +1,6 @@
 public import Causality
 public import Ring
-public import StateMachines
+import StateMachines
 
 /// A query for the keys that one member stores, from which a node makes a page of a listing.
 public struct KeyScan: Equatable, Sendable {

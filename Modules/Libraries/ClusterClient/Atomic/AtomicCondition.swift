@@ -1,6 +1,6 @@
 public import Causality
 import Coordinator
-public import StateMachines
+import StateMachines
 
 /// What a key must be like for an atomic put or delete to take effect. An expired value counts as deleted.
 public struct AtomicCondition: Equatable, Sendable {

@@ -1,6 +1,6 @@
 import Causality
 import Coordinator
-public import StateMachines
+import StateMachines
 
 /// An atomic operation on one key, as a ``KeyValueStore`` that wraps another one passes it on.
 public struct AtomicRequest: Sendable {

@@ -1,5 +1,5 @@
 import Coordinator
-public import StateMachines
+import StateMachines
 
 extension KeyValueStore {
     /// Reads a key, lets `change` compute its next value, and writes that if the key is still as it was read. So each

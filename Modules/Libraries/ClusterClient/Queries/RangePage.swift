@@ -1,6 +1,6 @@
 public import Coordinator
 public import KeyQueries
-public import StateMachines
+import StateMachines
 
 /// One page of a listing in the order of the keys. It may be short or empty: only the lack of ``next`` ends a listing.
 public struct RangePage: Sendable, Equatable {

@@ -1,6 +1,6 @@
 import Gossip
 public import ReplicaHandoff
-public import StateMachines
+import StateMachines
 public import WireFormat
 
 /// A request from one control plane to another, over their own connection.

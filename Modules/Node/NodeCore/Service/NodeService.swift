@@ -1,5 +1,5 @@
 public import Coordinator
-public import StateMachines
+import StateMachines
 
 /// The operations that a node offers to its APIs: HTTP, the Redis protocol, and programs that embed it.
 ///

@@ -1,5 +1,6 @@
 import Causality
 import Gossip
+import GossipNetwork
 import NIOCore
 import NodeCore
 import RPC

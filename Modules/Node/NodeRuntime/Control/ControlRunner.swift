@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Gossip
+import GossipNetwork
 import NIOCore
 import NodeCore
 import NodeMetrics

@@ -1,6 +1,7 @@
 import Causality
 public import ConnectionAdmission
 import Coordinator
+import GossipNetwork
 import LoadControl
 import NIOCore
 import NIOPosix

@@ -3,6 +3,7 @@ import ConnectionAdmission
 import Coordinator
 import DynamoProtocol
 import Gossip
+import GossipNetwork
 import LoadControl
 import NIOCore
 import NIOPosix
@@ -168,11 +169,16 @@ struct NodeAssembly {
         for control: ControlRunner, orClose storage: StorageRunner
     ) async throws(StartFailure) -> GossipSocket {
         let address: Endpoint = Endpoint(host: port.bindHost, port: endpoint.port)
+        var handlers = GossipSocket.Handlers { datagram, sender in control.receive(.datagram(datagram, from: sender)) }
+        handlers.ignored = { [observers] in observers.observe(.message(.datagramIgnored($0, from: $1))) }
+        handlers.failed = { [observers] in observers.observe(.message(.datagramsFailed($0))) }
+        if let seal = security?.gossip {
+            handlers.seal = { seal.seal($0) }
+            handlers.open = { bytes, sender in seal.open(bytes, from: "\(sender)") }
+        }
         do {
             return try await GossipSocket.bind(
-                host: address.host, port: address.port, eventLoop: loops[0], seal: security?.gossip,
-                observers: observers
-            ) { datagram, sender in control.receive(.datagram(datagram, from: sender)) }
+                host: address.host, port: address.port, eventLoop: loops[0], handlers: handlers)
         } catch {
             await storage.close()
             throw .port("\(ListenFailure(error, of: .gossip, at: address))")

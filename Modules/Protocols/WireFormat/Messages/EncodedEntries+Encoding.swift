@@ -1,6 +1,6 @@
 public import Causality
 public import ReplicaHandoff
-public import StateMachines
+import StateMachines
 
 extension EncodedEntries {
     /// Encodes entries.

@@ -1,5 +1,5 @@
 public import Ring
-public import StateMachines
+import StateMachines
 import Synchronization
 
 /// An engine that keeps its records in memory: for tests, caches, and nodes without a disk.

@@ -1,5 +1,5 @@
 public import Ring
-public import StateMachines
+import StateMachines
 
 /// A store of records, whose keys and values are bytes that it does not interpret. An ``ObjectStore`` keeps its objects
 /// in one.

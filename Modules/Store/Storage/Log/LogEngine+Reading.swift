@@ -1,5 +1,5 @@
 public import Ring
-public import StateMachines
+import StateMachines
 import Synchronization
 
 extension LogEngine {

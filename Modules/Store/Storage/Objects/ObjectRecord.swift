@@ -1,6 +1,6 @@
 import Causality
 import Hashing
-public import StateMachines
+import StateMachines
 
 /// The engine's value for an object: the node's epoch for the key as a varint, then the object in its canonical form.
 /// The epoch never leaves the node.

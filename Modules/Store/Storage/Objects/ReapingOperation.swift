@@ -1,5 +1,5 @@
 public import Causality
-public import StateMachines
+import StateMachines
 
 /// A change to an ``ObjectStore`` for the reaping of tombstones.
 public enum ReapingOperation: Sendable {

@@ -1,49 +1,62 @@
 import Glibc
-import Gossip
-import NIOCore
+package import Gossip
+package import NIOCore
 import NIOPosix
-import NodeSecurity
 import RPC
 import StateMachines
 
-/// The UDP socket of the gossip. It has the same port number as the listener for peers and clients.
-final class GossipSocket: Sendable {
-    private let channel: any Channel
-    private let seal: GossipSeal?
-    private let observers: NodeObservers
+/// The UDP socket of the gossip. It has the same port number as the reliable channel.
+package final class GossipSocket: Sendable {
+    /// What the socket's owner does with its traffic. All of it is called on the socket's event loop.
+    package struct Handlers: Sendable {
+        /// Takes a valid datagram.
+        let receive: @Sendable (GossipDatagram, GossipAddress) -> Void
+        /// Returns the packets for a datagram.
+        package var seal: @Sendable (ByteBuffer) -> [ByteBuffer] = { [$0] }
+        /// Returns the datagram in a packet, or `nil` if that is not to be trusted.
+        package var open: @Sendable (ByteBuffer, Endpoint) -> ByteBuffer? = { bytes, _ in bytes }
+        package var ignored: @Sendable (DecodingFailure, GossipAddress) -> Void = { _, _ in }
+        package var failed: @Sendable (any Error) -> Void = { _ in }
 
-    private init(channel: any Channel, seal: GossipSeal?, observers: NodeObservers) {
-        self.seal = seal
-        self.channel = channel
-        self.observers = observers
+        package init(receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void) {
+            self.receive = receive
+        }
     }
 
-    /// Binds the socket. `receive` is called on the event loop with each valid datagram.
-    static func bind(
-        host: String, port: Int, eventLoop: any EventLoop, seal: GossipSeal? = nil, observers: NodeObservers,
-        receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void
-    ) async throws -> GossipSocket {
+    private let channel: any Channel
+    private let handlers: Handlers
+
+    private init(channel: any Channel, handlers: Handlers) {
+        self.channel = channel
+        self.handlers = handlers
+    }
+
+    package var eventLoop: any EventLoop { channel.eventLoop }
+
+    /// Binds the socket.
+    package static func bind(host: String, port: Int, eventLoop: any EventLoop, handlers: Handlers) async throws
+        -> GossipSocket
+    {
         let channel = try await DatagramBootstrap(group: eventLoop)
             .channelOption(.socketOption(.so_reuseaddr), value: 0)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(
-                        DatagramHandler(seal: seal, observers: observers, receive: receive))
+                    try channel.pipeline.syncOperations.addHandler(DatagramHandler(handlers))
                 }
             }
             .bind(host: host, port: port).get()
-        return GossipSocket(channel: channel, seal: seal, observers: observers)
+        return GossipSocket(channel: channel, handlers: handlers)
     }
 
     /// Sends a datagram, which may be lost. Call it on the socket's event loop.
     ///
     /// It bypasses the channel, which would close the socket for good if the system rejects one datagram. That happens
     /// if the member has an address of the other IP version, if there is no route to it, or if a firewall forbids it.
-    func send(_ datagram: GossipDatagram, to address: GossipAddress) {
+    package func send(_ datagram: GossipDatagram, to address: GossipAddress) {
         guard let remote = try? SocketAddress(ipAddress: address.host, port: Int(address.port)) else { return }
         var bytes = channel.allocator.buffer(capacity: GossipDatagram.byteLimit)
         datagram.encode(into: &bytes)
-        for bytes in seal?.seal(bytes) ?? [bytes] { send(bytes, to: remote) }
+        for bytes in handlers.seal(bytes) { send(bytes, to: remote) }
     }
 
     private func send(_ bytes: ByteBuffer, to remote: SocketAddress) {
@@ -59,12 +72,12 @@ final class GossipSocket: Sendable {
                 }
             }
         } catch {
-            observers.observe(.message(.datagramsFailed(error)))
+            handlers.failed(error)
         }
     }
 
     /// Closes the socket.
-    func close() async {
+    package func close() async {
         try? await channel.close().get()
     }
 }
@@ -72,17 +85,10 @@ final class GossipSocket: Sendable {
 private final class DatagramHandler: ChannelInboundHandler {
     typealias InboundIn = AddressedEnvelope<ByteBuffer>
 
-    private let seal: GossipSeal?
-    private let observers: NodeObservers
-    private let receive: @Sendable (GossipDatagram, GossipAddress) -> Void
+    private let handlers: GossipSocket.Handlers
 
-    init(
-        seal: GossipSeal?, observers: NodeObservers,
-        receive: @escaping @Sendable (GossipDatagram, GossipAddress) -> Void
-    ) {
-        self.seal = seal
-        self.observers = observers
-        self.receive = receive
+    init(_ handlers: GossipSocket.Handlers) {
+        self.handlers = handlers
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -90,15 +96,15 @@ private final class DatagramHandler: ChannelInboundHandler {
         guard let sender = Endpoint(envelope.remoteAddress),
             let address = GossipAddress(host: sender.host, port: UInt16(truncatingIfNeeded: sender.port))
         else { return }
-        guard var bytes = seal == nil ? envelope.data : seal?.open(envelope.data, from: "\(sender)") else { return }
+        guard var bytes = handlers.open(envelope.data, sender) else { return }
         do throws(DecodingFailure) {
-            receive(try GossipDatagram(decoding: &bytes), address)
+            handlers.receive(try GossipDatagram(decoding: &bytes), address)
         } catch {
-            observers.observe(.message(.datagramIgnored(error, from: address)))
+            handlers.ignored(error, address)
         }
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        observers.observe(.message(.datagramsFailed(error)))
+        handlers.failed(error)
     }
 }

@@ -1,0 +1,7 @@
+// The types in this module's signatures, so that its users need no further import.
+@_exported public import enum Hashing.KeyHash
+@_exported public import struct Hashing.Token
+@_exported public import struct StateMachines.ByteBuffer
+@_exported public import enum StateMachines.DecodingFailure
+@_exported public import struct StateMachines.Endpoint
+@_exported public import struct StateMachines.NodeID

@@ -1,0 +1,22 @@
+// swift-tools-version: 6.2
+import PackageDescription
+
+// Each example of Modules/Guides/Libraries.md, with only the products that the page names.
+let examples: [(name: String, products: [String])] = [
+    ("hashing", ["Hashing"]),
+    ("ring", ["Ring"]),
+    ("gossip", ["GossipNetwork"]),
+    ("storage", ["Storage", "PosixDisk"]),
+    ("rpc", ["RPC"]),
+    ("coordinator", ["AsyncCoordinator"]),
+    ("causality", ["Causality"]),
+    ("shards", ["GossipNetwork", "Ring", "Storage", "PosixDisk", "RPC"]),
+]
+
+let package = Package(
+    name: "libraries",
+    dependencies: [.package(path: "../toystore")],
+    targets: examples.map { name, products in
+        .executableTarget(
+            name: "\(name)-example", dependencies: products.map { .product(name: $0, package: "toystore") })
+    })
