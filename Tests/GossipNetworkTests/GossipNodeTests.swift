@@ -39,6 +39,7 @@ import Testing
             ("the port", { try await GossipNode(port: 70_000) }),
             ("the host", { try await GossipNode(host: "0.0.0.0", port: 0) }),
             ("the seed", { try await GossipNode(port: 0, seeds: ["a b"]) }),
+            ("the seed", { try await GossipNode(port: 0, seeds: ["127.0.0.1"]) }),
             ("the metadata", { try await GossipNode(port: 0, metadata: ByteBuffer(repeating: 0, count: 513)) }),
         ]
         for (reason, start) in starts {

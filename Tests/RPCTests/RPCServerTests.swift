@@ -10,11 +10,14 @@ import Testing
             switch String(buffer: request) {
             case "throw": throw Unwanted()
             case "large": ByteBuffer(repeating: 0, count: 80 << 20)
+            case "queued": ByteBuffer(repeating: 0, count: 40 << 20)
             default: request
             }
         }
         let client = try await RPCClientConnection.connect(to: server.endpoint)
-        for (request, reason) in [("throw", "Unwanted()"), ("large", "the reply is over the limit")] {
+        for (request, reason) in [
+            ("throw", "Unwanted()"), ("large", "the reply is over"), ("queued", "the reply is over"),
+        ] {
             let refusal = await #expect(throws: RPCRefusal.self) {
                 try await client.call(ByteBuffer(string: request), timeout: .seconds(50))
             }
@@ -23,6 +26,10 @@ import Testing
         #expect(try await client.call(ByteBuffer(string: "milk"), timeout: .seconds(50)) == ByteBuffer(string: "milk"))
         await client.close()
         await server.close()
+    }
+
+    @Test func `a port beyond the last is refused`() async {
+        await #expect(throws: ListenFailure.self) { _ = try await RPCServer(port: 70_000) { $0 } }
     }
 
     @Test func `a slow call holds up no other, and is cancelled when the server closes`() async throws {

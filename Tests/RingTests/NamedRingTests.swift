@@ -20,6 +20,9 @@ import Testing
 
     @Test func `the placement is the same in every release`() {
         let ring = HashRing(names: ["a", "b", "c", "d", "e"])
-        #expect(keys.prefix(8).map { ring.owners(of: $0).joined() } == ["GOLD"])
+        #expect(
+            keys.prefix(8).map { ring.owners(of: $0).joined() } == [
+                "acd", "acb", "dbc", "ecb", "cde", "edb", "dec", "cda",
+            ])
     }
 }

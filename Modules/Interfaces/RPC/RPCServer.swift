@@ -1,4 +1,5 @@
 public import ConnectionAdmission
+import Glibc
 import NIOCore
 import NIOPosix
 public import StateMachines
@@ -17,12 +18,17 @@ public final class RPCServer: Sendable {
     public var endpoint: Endpoint { listener.endpoint }
 
     /// Listens on a port, and runs the handler for each call in a task of its own. That task is cancelled if the
-    /// connection ends. A connection has up to 1,024 calls at a time.
+    /// connection ends. A connection has up to 1,024 calls at a time, and 32 MiB of unsent replies; a call beyond
+    /// these is refused.
     public init(host: String = Endpoint.standardHost, port: Int, handler: @escaping Handler) async throws(ListenFailure)
     {
+        let endpoint = Endpoint(host: host, port: port)
+        guard (0...Endpoint.portLimit).contains(port) else {
+            throw ListenFailure(IOError(errnoCode: EINVAL, reason: "no such port"), of: .rpc, at: endpoint)
+        }
         let hello: Hello = .ofApplication(as: .peer)
         listener = try await RPCListener.bind(
-            to: Endpoint(host: host, port: port), acceptor: RPCAcceptor(hello: hello) { _ in ServedCalls(handler) },
+            to: endpoint, acceptor: RPCAcceptor(hello: hello) { _ in ServedCalls(handler) },
             group: MultiThreadedEventLoopGroup.singleton)
     }
 
@@ -85,8 +91,10 @@ private final class ServedCalls: RPCConnectionDelegate {
         case .queued, .closed: break
         case .tooLarge(let limit):
             reply(.failure("the reply is over the limit of \(limit) bytes"), to: id, over: connection)
-        // The caller does not read its replies. It must not wait for this one.
-        case .busy: connection.close()
+        case .busy:
+            // If even a refusal has no room, the caller does not read. It must not wait for this reply.
+            guard case .reply = answer else { return connection.close() }
+            reply(.failure("the reply is over the limit of what may wait to be sent"), to: id, over: connection)
         }
     }
 }

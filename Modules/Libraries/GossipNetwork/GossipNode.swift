@@ -85,7 +85,7 @@ public actor GossipNode {
     }
 
     private static func address(ofSeed seed: String) throws(StartFailure) -> GossipAddress {
-        guard let endpoint = Endpoint(seed),
+        guard let endpoint = Endpoint(seed), seed.hasSuffix(":\(endpoint.port)"),
             let address = GossipAddress(host: endpoint.host, port: UInt16(endpoint.port))
         else {
             throw StartFailure(
@@ -120,9 +120,13 @@ public actor GossipNode {
 
     private func report(_ observation: GossipObservation) {
         observations.yield(observation)
-        // An earlier process had this address, so that member has certainly ended.
-        if case .joined(let member) = observation, member.address == address { handle(.forget(member.id)) }
-        if case .departed = observation { departed.take()?.resume() }
+        switch observation {
+        case .joined(let member), .unreachable(let member):
+            // An earlier process had this address, so that member has certainly ended.
+            if member.address == address { handle(.forget(member.id)) }
+        case .departed: departed.take()?.resume()
+        default: break
+        }
     }
 
     private func armTimer(at now: Instant) {
