@@ -24,7 +24,7 @@ import Testing
         let served = DaemonConfiguration.settings.filter { $0.unavailability == nil }.map(\.key)
         #expect(Set(DaemonConfiguration.settings.map(\.key)).count == DaemonConfiguration.settings.count)
         let rows = DaemonConfiguration.table.split(separator: "\n").dropFirst(2)
-        #expect(rows.map { $0.split(separator: "`")[1] } == served.map { $0[...] })
+        #expect(rows.count == served.count && zip(rows, served).allSatisfy { $0.contains("`\($1)`") })
         // A configuration file cannot name another one.
         let settable = served.filter { $0 != "config" }
         let lines = try load().yaml.split(separator: "\n").map { $0.drop { "# ".contains($0) } }
@@ -37,7 +37,10 @@ import Testing
     /// Messages, comments and pages name settings by their flags; variables are in the files for systemd and
     /// supervisord.
     @Test func `every flag and variable that the node's texts mention is a setting`() throws {
-        let settings = DaemonConfiguration.settings.flatMap { [$0.flag, $0.variable] } + ["--help", "--print-config"]
+        let settings =
+            DaemonConfiguration.settings.flatMap { $0.names.map { "--\($0)" } + [$0.variable] } + [
+                "--help", "--print-config",
+            ]
         // The commands of `toystore` have these.
         let operatorOptions = [
             "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",

@@ -21,7 +21,10 @@ struct NameTests {
         #expect(try load(flags: ["data": ["here"]], file: "data-dir: there").server.dataDirectory == "here")
     }
 
-    @Test func `a file cannot have both names`() {
+    @Test func `a source cannot have both names`() {
+        #expect(throws: ConfigurationFailure.self) {
+            try load(variables: ["TOYSTORE_DATA": "a", "TOYSTORE_DATA_DIR": "b"])
+        }
         #expect(throws: ConfigurationFailure.self) { try load(file: "redis-port: 1\nresp-port: 2") }
     }
 

@@ -78,7 +78,8 @@ extension Configurable {
                 throw ConfigurationFailure(origin: origin, problem: .unknown(nearest: nearest?.variable))
             }
             let texts = setting.isRepeatable ? SettingVariable.values(in: text) : [text]
-            layer[setting.key, default: []] += texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
+            guard layer[setting.key] == nil else { throw ConfigurationFailure(origin: origin, problem: .repeated) }
+            layer[setting.key] = texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
         }
         return layer
     }
