@@ -168,7 +168,7 @@ extension [KeyState] {
             cluster.script.nodes.allSatisfy {
                 cursor[ChangeCursor.tag(of: $0.id)]?.position.sequence == $0.reader.changes.end
             })
-        #expect(cluster.script.nodes.allSatisfy { $0.queries.consumerCount == 0 })
+        #expect(cluster.script.nodes.allSatisfy { $0.queries.plane.consumerCount == 0 })
     }
 
     @Test func `a feed is woken after another with a prefix as long has ended`() throws {

@@ -20,24 +20,22 @@ struct StateFingerprint {
     /// Properties of `SingleThreadedNode` that do not count, or are added in another way.
     private static let leftOutOfNode: Set<String> = [
         // The same for all nodes at all times.
-        "configuration", "id", "wall", "commonTime", "now", "membershipFile",
+        "configuration", "id", "wall", "now", "membershipFile",
         // Part of the store.
         "identity",
         // Handoff and gossip are not part of the model: none of their messages arrive, and they change neither a shard
         // nor an object after the start.
         "control", "controlEffects", "calls",
         // The model has no listings, feeds or groups.
-        "queries", "queryEffects", "queryAnswers", "groups",
+        "queries", "groups",
         // Tasks within these nodes finish at once.
         "adoptions", "lastPublication", "generator",
         // The position of a record in the log does not count. Its value is added by `init`.
         "engine",
         // Empty between two events.
         "inbox", "turns", "shardEffects",
-        // Time passes only for requests, and no disk fails.
-        "maintenance", "storeObservations", "maintainsAt", "isMaintenanceDue",
-        // What these stand for is added by ``addWaiting(_:_:)``.
-        "queue", "pass", "mailbox", "ports",
+        // Time passes only for requests, and no disk fails. What waits in it is added by ``addWaiting(_:_:)``.
+        "storage",
     ]
 
     /// Properties of `RequestShard` that do not count.

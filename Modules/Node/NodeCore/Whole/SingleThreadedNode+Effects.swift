@@ -28,7 +28,7 @@ extension SingleThreadedNode {
         case .answer(_, .client), .countAttempt:
             break
         case .store(let task):
-            store(task, ofShard: index)
+            storage.submit(task, ofShard: index, into: &inbox)
         case .run(let run, let call):
             begin(.run(run, call, shard: index), at: now, into: &effects)
         case .storeHasForgotten(let count):
@@ -40,8 +40,8 @@ extension SingleThreadedNode {
         _ effect: consuming RequestEffect, ofShard index: Int, into effects: inout Effects<NodeEffect>
     ) {
         switch consume effect {
-        case .reply(let response, .client(let client)) where client & Self.queryGetBit != 0:
-            inbox.emit(.query(.got(response, number: client ^ Self.queryGetBit)))
+        case .reply(let response, .client(let client)) where client & HostedQueries.getBit != 0:
+            inbox.emit(.query(.got(response, number: client ^ HostedQueries.getBit)))
         case .reply(let response, .client(let client)) where groups != nil && client & HostedGroups.callBit != 0:
             groups?.post(response, client: client)
         case .reply(let response, .client(let client)):
@@ -68,7 +68,7 @@ extension SingleThreadedNode {
                 inbox.emit(.shard(index, .loaded(call, load(token: token, key: key))))
             }
         case .store(let call, let operation):
-            store(operation, call, ofShard: index)
+            storage.submit(operation, call, ofShard: index, into: &inbox)
         case .exchangeNeeded(let node):
             inbox.emit(.control(.exchangeNeeded(with: node)))
         case .paceTransfers(let latencies):
@@ -86,7 +86,7 @@ extension SingleThreadedNode {
 
     func executeControlEffects(at now: Instant, into effects: inout Effects<NodeEffect>) {
         controlEffects.drain { execute($0, at: now, into: &effects) }
-        if let task = control.earlyExpiry?.takeTask() { perform(task) }
+        if let task = control.earlyExpiry?.takeTask() { storage.perform(task, into: &inbox) }
     }
 
     private func execute(
@@ -138,7 +138,7 @@ extension SingleThreadedNode {
         case .answerHandoff(let response, let caller):
             answer(.handoff(response), to: caller, into: &effects)
         case .storage(let task, let ticket):
-            submit(task, ticket)
+            storage.submit(task, ticket, into: &inbox)
         case .observe(let observation):
             effects.emit(.observe(.control(observation)))
         }
@@ -173,10 +173,10 @@ extension SingleThreadedNode {
             store.acceptWrites()
             acceptsWrites = true
         case .forgetLoss:
-            maintenance.repairEnded()
+            storage.maintenance.repairEnded()
             // If this fails, the next start recovers all lost records again.
             _ = write(into: &effects) { () throws(StorageFailure) in try store.forgetLoss() }
-            if !store.isBatchEmpty { submit(.commitOnly, .transfer(.inbound, .ignored)) }
+            if !store.isBatchEmpty { storage.submit(.commitOnly, .transfer(.inbound, .ignored), into: &inbox) }
         case .adopt(let view, let shard, let publication):
             inbox.emit(.shard(shard, .viewChanged(view)))
             guard let left = adoptions[publication] else { return }

@@ -1,4 +1,4 @@
-import Causality
+public import Causality
 import Consensus
 import Coordinator
 public import Gossip
@@ -39,7 +39,7 @@ public final class SingleThreadedNode: StateMachine {
     /// The cluster's time at the last event, in milliseconds since 1970. Timestamps and expiry use it.
     public var time: UInt64 { commonTime.wall }
     /// The same, and how far the node can vouch for it.
-    package private(set) var commonTime: CommonTime = CommonTime(0, .unchecked)
+    package var commonTime: CommonTime { storage.time }
     /// The time of the last event.
     private(set) var now = Instant.zero
 
@@ -48,17 +48,10 @@ public final class SingleThreadedNode: StateMachine {
     let membershipFile: MembershipFile
     let engine: any StorageEngine
     package let store: ObjectStore
-    var maintenance: StoreMaintenance
-    var storeObservations = Effects<StoreObservation>(capacity: 1)
-    /// When the store's next maintenance is due.
-    var maintainsAt = Instant.distantFuture
-    /// Whether maintenance is due, but has to wait for the end of a commit.
-    var isMaintenanceDue = false
+    let storage: HostedStore
     let control: ControlPlane
     var controlEffects = Effects<ControlEffect>()
-    let queries: QueryPlane
-    var queryEffects: Effects<QueryEffect> = Effects(capacity: 1)
-    var queryAnswers: [(answer: QueryAnswer, client: UInt64)] = []
+    let queries: HostedQueries
     /// The groups, if the driver has set them before the first event.
     package var groups: HostedGroups?
     var shards: [RequestShard]
@@ -66,14 +59,6 @@ public final class SingleThreadedNode: StateMachine {
     /// The internal events that wait, and those that are being handled.
     var inbox = Effects<InternalEvent>()
     var turns = Effects<InternalEvent>(capacity: 1)
-    /// The operations that wait for the store, and those that it is storing.
-    var queue: StoreQueue
-    var pass: StorePass?
-    var disk: DiskMeter = DiskMeter()
-    /// Since when the node has waited for the next commit.
-    var commitBegan: Instant?
-    let mailbox = StoreMailbox()
-    let ports: [StoreMailbox.Port]
     var calls = ControlCalls()
     var acceptsWrites: Bool = false
     /// For each view that some shards do not use yet, the number of these shards.
@@ -101,7 +86,6 @@ public final class SingleThreadedNode: StateMachine {
         at now: Instant = .zero
     ) throws(StorageFailure) {
         let identity = home.identity.identity
-        let ring = configuration.control.ring
         id = identity.node
         self.configuration = configuration
         generator = SeededGenerator(seed: ~seed)
@@ -111,15 +95,11 @@ public final class SingleThreadedNode: StateMachine {
         store = try home.openStore(
             on: engine, durability: configuration.durability, limits: configuration.limits,
             hintLimit: configuration.hintLimit, hasSeeds: configuration.hasSeeds)
-        maintenance = StoreMaintenance(of: store, on: engine, policy: configuration.maintenance, at: now)
+        storage = HostedStore(store, on: engine, identity: home.identity, configuration: configuration, at: now)
         control = ControlPlane(
             own: identity.node, membership: home.membership, restoredIncarnation: identity.incarnation,
             store: store.reader, configuration: configuration.control, seed: seed)
-        queries = QueryPlane(beside: control, store: store.reader, seed: seed, at: now)
-        store.onAwaitedChange = { [mailbox] in mailbox.events.append(.query(.logGrew)) }
-        queue = StoreQueue(ring: ring)
-        queue.admission = configuration.admission
-        ports = (0..<max(configuration.shards, 1)).map { [mailbox] in StoreMailbox.Port(mailbox, shard: $0) }
+        queries = HostedQueries(QueryPlane(beside: control, store: store.reader, seed: seed, at: now))
         let view = control.view
         var shard = configuration.shard
         shard.bootID = home.membership[identity.node]?.bootID ?? seed
@@ -136,8 +116,8 @@ public final class SingleThreadedNode: StateMachine {
 
     /// What runs the atomic operations that are programs.
     package var interpreter: ProgramInterpreter? {
-        get { queue.interpreter }
-        set { queue.interpreter = newValue }
+        get { storage.queue.interpreter }
+        set { storage.queue.interpreter = newValue }
     }
 
     /// The current view of the cluster.
@@ -210,6 +190,21 @@ public final class SingleThreadedNode: StateMachine {
     /// The marked partitions: those that have to be sent to an owner as a whole, because hints for it were not stored.
     public var dirtyPartitions: [DirtyPartition] { store.dirtyPartitions }
 
+    /// The number of keys that the node has deleted before their expiry.
+    package var expiredEarly: UInt64 { control.earlyExpiry?.machine.count ?? 0 }
+
+    /// The writes that this node has applied as their coordinator during the last event.
+    public var coordinatedWrites: [(object: Object, dot: Dot)] { storage.mailbox.coordinated }
+
+    /// Whether ``commit(at:into:)`` has something to store or to read.
+    public var hasUncommitted: Bool { storage.hasUncommitted }
+
+    /// The IDs of the operations that the next commit stores, in order.
+    public var uncommittedCalls: [CallID] { storage.pass?.calls ?? [] }
+
+    /// Returns the answers to queries since the last call.
+    package func takeQueryAnswers() -> [(answer: QueryAnswer, client: UInt64)] { queries.takeAnswers() }
+
     /// The number of requests, calls and transfers in progress; 0 if the node is idle.
     public var workCount: Int {
         shards.reduce(
@@ -229,7 +224,7 @@ public final class SingleThreadedNode: StateMachine {
         if let deadline = calls.nextDeadline {
             earliest = min(earliest, deadline)
         }
-        earliest = min(earliest, maintainsAt, queries.nextDeadline ?? .distantFuture)
+        earliest = min(earliest, storage.maintainsAt, queries.nextDeadline ?? .distantFuture)
         if let deadline = groups?.plane.nextDeadline { earliest = min(earliest, deadline) }
         return earliest == .distantFuture ? nil : earliest
     }
@@ -249,15 +244,28 @@ public final class SingleThreadedNode: StateMachine {
     // MARK: - Events
 
     func readClock(at now: Instant) {
-        if commitBegan == nil, hasUncommitted {
-            commitBegan = self.now
-            disk.beginWork(at: self.now)
-        }
-        control.set(disk: disk.reading(at: now))
+        control.set(disk: storage.advance(to: now))
         control.set(wall: wall, at: now)
-        commonTime = control.clock.commonTime(at: now)
+        storage.time = control.clock.commonTime(at: now)
         self.now = now
-        if !mailbox.coordinated.isEmpty { mailbox.coordinated.removeAll(keepingCapacity: true) }
+    }
+
+    /// Stores the prepared operations as one batch, and reports the result to the shards and the control plane. Returns
+    /// the failure if some of the batch may not have been stored.
+    @discardableResult
+    public func commit(at now: Instant, into effects: inout Effects<NodeEffect>) -> StorageFailure? {
+        readClock(at: now)
+        let failure = storage.commit(endedBy: endedBy(at: now), into: &inbox, &effects)
+        handleInternalEvents(at: now, into: &effects)
+        return failure
+    }
+
+    /// Serves a client's query. The answer is among those that ``takeQueryAnswers()`` returns, now or later. A new case
+    /// of `NodeEvent` would break other drivers.
+    package func serve(_ query: KeyQuery, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        readClock(at: now)
+        inbox.emit(.query(.requested(query, client: client)))
+        handleInternalEvents(at: now, into: &effects)
     }
 
     /// Does what ``NodeEvent/request(_:client:)`` does, for a request of any kind.
@@ -278,7 +286,7 @@ public final class SingleThreadedNode: StateMachine {
         readClock(at: now)
         switch consume event {
         case .start(let seeds):
-            maintainsAt = now.advanced(by: Self.maintenanceInterval)
+            storage.scheduleMaintenance()
             // This has to precede the inventory, an internal event that waits since `init`.
             control.receive(.start(seeds: seeds), at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)
@@ -347,15 +355,10 @@ public final class SingleThreadedNode: StateMachine {
     public func expire(at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
         calls.expire(at: now).forEach { handle($0) }
-        if maintainsAt <= now {
-            maintainsAt = now.advanced(by: Self.maintenanceInterval)
-            isMaintenanceDue = true
-            maintainIfIdle(at: now, into: &effects)
-        }
+        if storage.maintainsAt <= now { storage.maintain(endedBy: endedBy(at: now), into: &inbox, &effects) }
         control.expire(at: now, into: &controlEffects)
         executeControlEffects(at: now, into: &effects)
-        queries.expire(at: now, time: time, into: &queryEffects)
-        executeQueryEffects(into: &effects)
+        queries.expire(in: self, into: &effects)
         groups?.expire(at: now, into: &effects)
         for index in shards.indices {
             shards[index].handleAlarms(at: now, into: &shardEffects)
@@ -363,9 +366,6 @@ public final class SingleThreadedNode: StateMachine {
         }
         handleInternalEvents(at: now, into: &effects)
     }
-
-    /// The interval of the store's periodic maintenance, as in production.
-    private static let maintenanceInterval: Duration = .seconds(1)
 
     /// Compacts the log by reading about `budget` bytes. Call it again while the result's
     /// ``CompactionProgress/hasMore`` is `true`.
@@ -433,7 +433,7 @@ public final class SingleThreadedNode: StateMachine {
 
     /// Prepares the waiting operations together, and returns whether this caused internal events.
     private func prepareWaiting() -> Bool {
-        prepareOperations()
+        storage.prepareOperations(into: &inbox)
         return !inbox.isEmpty
     }
 
@@ -446,8 +446,7 @@ public final class SingleThreadedNode: StateMachine {
             shards[index].handle(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .query(let event):
-            queries.receive(event, at: now, time: time, into: &queryEffects)
-            executeQueryEffects(into: &effects)
+            queries.handle(event, in: self, into: &effects)
         case .group(let event):
             groups?.handle(event, at: now, into: &effects)
         case .search(let search, let call):

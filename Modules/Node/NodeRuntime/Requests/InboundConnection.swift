@@ -38,19 +38,12 @@ final class InboundConnection: RPCConnectionDelegate {
     private let service: RPCService
     private let observers: NodeObservers
     private var id: UInt32 = 0
-    private var isUnflushed = false
     /// Whether a message was rejected before.
     private var hasRefused = false
-    /// The drivers that have had questions over this connection. Only their groups depend on it.
-    private var askedDrivers: [GroupDriver] = []
-    private var awaitsRoomForBody: Bool = false
-    /// The room of a client's frame for a group, while that arrives.
-    private var claim: FrameBudget.Claim?
     private var phase: Phase = .serving
 
     /// Whether the remote end is a node.
     let isPeer: Bool
-    private let readsExtensions: Bool
     private let readsCongestion: Bool
     private var features: ProtocolFeatures { connection.remote?.features ?? [] }
     private var readsFarewell: Bool { connection.remote?.features.contains(.farewell) ?? false }
@@ -62,6 +55,9 @@ final class InboundConnection: RPCConnectionDelegate {
     private let line: WaitingLine?
     private let queries: ConnectionQueries
     private let calls: ConnectionCalls
+    private let groups: GroupQuestions
+    private let largeFrames: LargeFrames
+    private let responses: ResponseWriter
     private var client: RequestContext { RequestContext(via: .rpc, by: login?.caller) }
 
     init(
@@ -74,31 +70,24 @@ final class InboundConnection: RPCConnectionDelegate {
         self.service = service
         self.observers = observers
         isPeer = connection.remote?.role == .peer
-        readsExtensions = connection.remote?.readsExtensions ?? false
         readsCongestion = connection.remote?.features.contains(.congestion) ?? false
         node = connection.remote?.nodeID ?? .zero
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
         line = service.gate.openLine(on: connection.eventLoop)
         queries = ConnectionQueries(gate: service.gate, control: control)
         calls = ConnectionCalls(service: service, control: control, requester: login?.caller, line: line)
+        groups = GroupQuestions(over: connection, service: service)
+        largeFrames = LargeFrames(over: connection, line: line, budget: service.groupFrames)
+        responses = ResponseWriter(to: connection, observers: observers)
     }
 
     /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
     /// the caller must flush the connection; `false` if an earlier call has already returned `true`.
     func reply(kind: FrameKind, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void) -> Bool {
-        // One write can wake all feeds of a client, whose pages would overflow the queue and end the connection.
-        if kind == .keys, connection.queuedByteCount > ConnectionQueries.queueLimit {
-            return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 50))
-        }
         let flags: FrameFlags =
             (kind == .replica || kind == .reads) && readsCongestion && shard.isCongested
             ? [.reply, .congestion] : .reply
-        let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }
-        if case .tooLarge(let limit) = outcome {
-            observers.observe(.message(.responseTooLarge(kind, limit: limit)))
-            return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
-        }
-        return isFirstUnflushed(after: outcome)
+        return responses.reply(kind: kind, flags: flags, requestID: requestID, body)
     }
 
     /// Appends the answer of a group's runner. Returns the same as ``reply(kind:requestID:_:)``.
@@ -107,27 +96,8 @@ final class InboundConnection: RPCConnectionDelegate {
         return reply(kind: .group, requestID: requestID) { buffer, _ in sent.encode(into: &buffer) }
     }
 
-    /// Appends a failure as the response. Returns the same as ``reply(kind:requestID:_:)``.
-    private func fail(kind: FrameKind, requestID: UInt64, _ failure: KeyFailure) -> Bool {
-        isFirstUnflushed(
-            after: connection.send(kind: kind, flags: [.reply, .failure], requestID: requestID) {
-                failure.encode(into: &$0, isExtended: readsExtensions)
-            })
-    }
-
-    private func isFirstUnflushed(after outcome: SendOutcome) -> Bool {
-        guard outcome == .queued else {
-            // The remote end sends requests, but does not read the responses.
-            observers.observe(.message(.responsesUnread(outcome)))
-            connection.close()
-            return false
-        }
-        defer { isUnflushed = true }
-        return !isUnflushed
-    }
-
     func flush() {
-        isUnflushed = false
+        responses.isUnflushed = false
         guard phase != .serving, connection.hasAnsweredClient else { return connection.flush() }
         _ = connection.send(kind: .request, flags: .reply, requestID: FrameHeader.farewellID) { _ in }
         connection.close(awaitsRemote: true)
@@ -165,7 +135,7 @@ final class InboundConnection: RPCConnectionDelegate {
     func connection(_ connection: RPCConnection, received frame: Frame) {
         // A response, although this node sends no requests over inbound connections.
         guard !frame.flags.contains(.reply) else {
-            claim = nil
+            largeFrames.claim = nil
             return
         }
         do throws(DecodingFailure) {
@@ -187,7 +157,7 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Responds to a request with a failure, at the end of the batch.
     private func fail(_ frame: Frame, _ failure: KeyFailure) {
-        if fail(kind: frame.kind, requestID: frame.requestID, failure) {
+        if responses.fail(kind: frame.kind, requestID: frame.requestID, failure) {
             shard.flushLater(self)
         }
     }
@@ -203,10 +173,9 @@ final class InboundConnection: RPCConnectionDelegate {
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {
         shard.remove(id)
         line?.close()
-        claim = nil
+        largeFrames.claim = nil
         queries.cancelAll()
-        // Its blocked commands must not take a value that cannot reach them.
-        for driver in askedDrivers { driver.receive(.lost(node)) }
+        groups.end()
         // If a connection ends during a read, `connectionReadComplete` is not called. Without this call, the operations
         // that were received would wait until something else happens on this event loop.
         shard.finishBatch()
@@ -222,11 +191,14 @@ final class InboundConnection: RPCConnectionDelegate {
             return shard.serve(bundle: try ReadBundles.unpack(reads: payload), over: id)
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
-        case .group where isPeer: return ask(try GroupQuestion(decoding: &payload), requestID: frame.requestID)
-        case .group: return fail(frame, ifRefused: try calls.copy(&payload, for: caller, claimed: claim.take()))
+        case .group where isPeer:
+            return groups.ask(try GroupQuestion(decoding: &payload), over: id, requestID: frame.requestID)
+        case .group:
+            return fail(frame, ifRefused: try calls.copy(&payload, for: caller, claimed: largeFrames.claim.take()))
         case .table: return try calls.callTables(&payload, for: caller, on: connection.eventLoop)
         case .apply:
-            let refusal = try calls.apply(payload, for: caller, claimed: claim.take(), on: connection.eventLoop)
+            let refusal = try calls.apply(
+                payload, for: caller, claimed: largeFrames.claim.take(), on: connection.eventLoop)
             return fail(frame, ifRefused: refusal)
         case .snapshot: return fail(frame, ifRefused: try calls.readSnapshot(payload, for: caller))
         case .security: return fail(frame, ifRefused: try calls.runSecurityCommand(&payload, for: caller))
@@ -296,33 +268,11 @@ final class InboundConnection: RPCConnectionDelegate {
         shard.handle(request, from: caller, via: .rpc, at: arrival)
     }
 
-    /// Asks for room before a large request is read, and skips one that is refused.
     private func announce(_ header: FrameHeader, length: Int) {
-        let isForKeys = header.kind == .request && header.flags.isEmpty
-        guard isForKeys || header.kind == .apply || header.kind == .group && !isPeer else { return }
-        guard length >= WaitingLine.largeBodyBytes, let line else { return }
-        let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
-            [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage in
-            bound.value.awaitsRoomForBody = false
-            if let failure = bound.value.claimRoom(for: header.kind, length: length, after: passage) {
-                bound.value.connection.skipIncompleteFrame()
-                bound.value.refuse(header.requestID, of: header.kind, failure)
-            }
-            bound.value.readOn()
+        largeFrames.announce(header, length: length, in: client) { failure in
+            if let failure { self.refuse(header.requestID, of: header.kind, failure) }
+            self.readOn()
         }
-        if let passage = line.announce(bodyOf: length, isForKeys: isForKeys, in: client, later: decide) {
-            return decide(passage)
-        }
-        awaitsRoomForBody = true
-        connection.holdInput()
-    }
-
-    /// Returns why an announced frame is refused. The line only paces frames, so one for a group also needs a claim.
-    private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>) -> KeyFailure? {
-        if case .refused(let failure) = passage { return failure }
-        guard kind != .request, connection.isOpen else { return nil }
-        claim = service.groupFrames.claim(length)
-        return claim == nil ? FrameBudget.refusal : nil
     }
 
     /// Responds to a request that the node has no room for, as its shard would.
@@ -331,30 +281,12 @@ final class InboundConnection: RPCConnectionDelegate {
         let needsFlush =
             kind == .request
             ? reply(kind: kind, requestID: requestID) { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) }
-            : fail(kind: kind, requestID: requestID, failure)
+            : responses.fail(kind: kind, requestID: requestID, failure)
         if needsFlush { shard.flushLater(self) }
     }
 
-    private func ask(_ question: GroupQuestion, requestID: UInt64) {
-        let driver = service.groups.driver(of: question.group)
-        if askedDrivers.isEmpty { watchTransfers() }
-        if !askedDrivers.contains(where: { $0 === driver }) { askedDrivers.append(driver) }
-        driver.receive(.asked(question, by: GroupCaller(node: node, connection: id, requestID: requestID)))
-    }
-
-    /// Tells the groups, for as long as the connection lasts, if the peer's pings wait behind a large message.
-    private func watchTransfers() {
-        guard connection.isOpen else { return }
-        if connection.pollTransfer() {
-            for driver in askedDrivers { driver.receive(.transferring(node)) }
-        }
-        connection.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(GroupDriver.transferInterval)) {
-            self.watchTransfers()
-        }
-    }
-
     private func readOn() {
-        if !awaitsRoomForBody, phase != .draining { connection.releaseInput() }
+        if !largeFrames.awaitsRoom, phase != .draining { connection.releaseInput() }
         shard.finishBatchSoon()
     }
 

@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 import Hashing
 public import Ring
 public import StateMachines
@@ -21,35 +21,6 @@ import Synchronization
 /// - After a batch could not be stored, no client's write is accepted until one as large is. Until then, this node's
 ///   copies may lack writes that other replicas have, so limits that are checked against these copies would not hold.
 public final class ObjectStore {
-    /// The configuration of a store.
-    public struct Configuration: Sendable {
-        /// Whether commits wait for the disk.
-        public var durability: Durability
-        /// The limits that clients' writes must not exceed.
-        public var limits: SiblingLimits
-        /// The maximum number of hints. Beyond it, whole partitions are marked.
-        public var hintLimit: Int
-        /// The default ``hintLimit``.
-        public static let standardHintLimit = 1_000_000
-        /// The division of the tokens into partitions, which are marked as a whole if there are too many hints.
-        public var tokenSpace: TokenSpace
-        /// Whether no client's write is accepted before ``acceptWrites()``. A node that has peers first asks them
-        /// whether its data was rolled back.
-        public var rejectsWritesAtStart: Bool
-
-        /// Creates a configuration from its parts.
-        public init(
-            durability: Durability = .sync, limits: SiblingLimits = SiblingLimits(),
-            hintLimit: Int = Self.standardHintLimit, tokenSpace: TokenSpace, rejectsWritesAtStart: Bool = false
-        ) {
-            self.durability = durability
-            self.rejectsWritesAtStart = rejectsWritesAtStart
-            self.limits = limits
-            self.hintLimit = hintLimit
-            self.tokenSpace = tokenSpace
-        }
-    }
-
     /// Reads objects on any thread.
     public let reader: ObjectReader
 
@@ -59,11 +30,11 @@ public final class ObjectStore {
     package var mayHaveLostPages: Bool = false
 
     private let engine: any StorageEngine
-    private let identity: IdentityFile
+    private let appender: BatchAppender
     private let configuration: Configuration
     private var gate: WriteGate
     var batch: Batch
-    private var writer: ObjectWriter
+    var writer: ObjectWriter
     private var remover: ObjectRemover
     private var discarder: PageDiscarder = PageDiscarder()
     private var hints: HintLedger
@@ -82,9 +53,7 @@ public final class ObjectStore {
         self.configuration = configuration
         let reader = ObjectReader(engine: engine)
         self.reader = reader
-        self.identity = identity
-        reader.shared.hasRegisters.store(identity.identity.hasRegisters, ordering: .releasing)
-        reader.shared.hasGroups.store(identity.identity.hasGroups, ordering: .releasing)
+        appender = BatchAppender(reader: reader, identity: identity, durability: configuration.durability)
         let recovery = engine.recovery
         let isFirstStore = identity.identity.epochBound <= 1
         if recovery.isNew, !isFirstStore { try engine.assumeLoss() }
@@ -110,28 +79,7 @@ public final class ObjectStore {
             // The new floor of the epochs is not on disk, so the next start must not trust the old one.
             engine.denyCleanStop()
         }
-        try? mergeOverlookedObjects()
-    }
-
-    /// Merges the objects that an earlier start could not read into the copies that have replaced them since, which
-    /// came from other replicas and may be older. If that start has dropped such a copy, they take its place: the drop
-    /// was not meant for them.
-    ///
-    /// It leaves out those that are old enough to have been reaped. A member that is down stops the generations,
-    /// so nearly all writes that it misses stay young. Without the whole log, the store's generation may be an old
-    /// one, which does not tell what is young.
-    private func mergeOverlookedObjects() throws(StorageFailure) {
-        guard engine.recovery.hasKnownDamage, reader.isComplete, let log = engine as? LogEngine else { return }
-        try log.forEachReplacedObject(since: reader.firstYoungSequence(under: reader.generation)) {
-            (record) throws(StorageFailure) in
-            guard let old = ObjectReader.object(in: record),
-                let copy = try? batch.localCopy(token: record.token, key: record.key),
-                copy.isNew ? log.hasDropWithKey(of: record.token) : copy.object?.covers(old) == false
-            else { return }
-            _ = try? writer.merge(old, token: record.token, key: record.key, wall: 0, into: &batch)
-            if batch.byteCount >= 1 << 20 { try commit() }
-        }
-        if !batch.records.isEmpty { try commit() }
+        try? OverlookedObjects(in: reader)?.merge(into: self)
     }
 
     /// The tokens and partitions of keys.
@@ -286,28 +234,10 @@ public final class ObjectStore {
         if mustProbe, failing != nil { try? probe() }
     }
 
-    /// Has the engine write the batch, and tells the feeds. After a failure, no dot of the batch is issued again.
+    /// Has the engine write the batch. After a failure, no dot of the batch is issued again.
     private func storeBatch(with record: FeedRecord?) throws(StorageFailure) {
-        // ``prepare(_:wall:)`` has checked the space for each operation's own use.
-        batch.records.use = .maintenance
-        batch.records.attachValues()
         do throws(StorageFailure) {
-            if batch.hasGroups, !identity.identity.hasGroups {
-                try identity.update { $0.hasGroups = true }
-                reader.shared.hasGroups.store(true, ordering: .sequentiallyConsistent)
-            }
-            if batch.hasRegisters, !identity.identity.hasRegisters {
-                try identity.update { $0.hasRegisters = true }
-                reader.shared.hasRegisters.store(true, ordering: .sequentiallyConsistent)
-            }
-            if !batch.records.isEmpty {
-                // Synced before it is in the index, where a repeated transfer would find it after a failure.
-                let durability: Durability =
-                    batch.generation != nil || batch.needsSync ? .sync : configuration.durability
-                let first: UInt64 = try engine.append(batch.records, durability: durability)
-                if reader.changes.note(batch.records, first: first, with: record) { onAwaitedChange?() }
-            }
-            if batch.needsSync, configuration.durability != .sync { try engine.sync() }
+            try appender.append(&batch, with: record, onAwaitedChange: onAwaitedChange)
         } catch {
             reader.shared.incidents.add(1, ordering: .releasing)
             gate.failed(error, byteCount: (try? batch.records.byteCount()) ?? 0)

@@ -1,0 +1,54 @@
+import Coordinator
+import NIOCore
+import NodeCore
+import RPC
+import StateMachines
+import WireFormat
+
+/// Appends the responses of an inbound connection. Each method returns whether the caller must flush the connection:
+/// `false` if an earlier call has already returned `true`.
+final class ResponseWriter {
+    var isUnflushed: Bool = false
+    private let connection: RPCConnection
+    private let observers: NodeObservers
+    private let readsExtensions: Bool
+
+    init(to connection: RPCConnection, observers: NodeObservers) {
+        self.connection = connection
+        self.observers = observers
+        readsExtensions = connection.remote?.readsExtensions ?? false
+    }
+
+    /// Appends the response that `body` writes, with extension fields if the remote end can read them.
+    func reply(
+        kind: FrameKind, flags: FrameFlags, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void
+    ) -> Bool {
+        // One write can wake all feeds of a client, whose pages would overflow the queue and end the connection.
+        if kind == .keys, connection.queuedByteCount > ConnectionQueries.queueLimit {
+            return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 50))
+        }
+        let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }
+        if case .tooLarge(let limit) = outcome {
+            observers.observe(.message(.responseTooLarge(kind, limit: limit)))
+            return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
+        }
+        return isFirstUnflushed(after: outcome)
+    }
+
+    func fail(kind: FrameKind, requestID: UInt64, _ failure: KeyFailure) -> Bool {
+        let outcome = connection.send(kind: kind, flags: [.reply, .failure], requestID: requestID) {
+            failure.encode(into: &$0, isExtended: readsExtensions)
+        }
+        return isFirstUnflushed(after: outcome)
+    }
+
+    private func isFirstUnflushed(after outcome: SendOutcome) -> Bool {
+        guard outcome == .queued else {
+            // The remote end sends requests, but does not read the responses.
+            observers.observe(.message(.responsesUnread(outcome)))
+            connection.close()
+            return false
+        }
+        return !exchange(&isUnflushed, with: true)
+    }
+}

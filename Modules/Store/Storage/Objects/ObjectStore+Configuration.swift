@@ -1,0 +1,33 @@
+public import Causality
+public import Ring
+
+extension ObjectStore {
+    /// The configuration of a store.
+    public struct Configuration: Sendable {
+        /// Whether commits wait for the disk.
+        public var durability: Durability
+        /// The limits that clients' writes must not exceed.
+        public var limits: SiblingLimits
+        /// The maximum number of hints. Beyond it, whole partitions are marked.
+        public var hintLimit: Int
+        /// The default ``hintLimit``.
+        public static let standardHintLimit: Int = 1_000_000
+        /// The division of the tokens into partitions, which are marked as a whole if there are too many hints.
+        public var tokenSpace: TokenSpace
+        /// Whether no client's write is accepted before ``acceptWrites()``. A node that has peers first asks them
+        /// whether its data was rolled back.
+        public var rejectsWritesAtStart: Bool
+
+        /// Creates a configuration from its parts.
+        public init(
+            durability: Durability = .sync, limits: SiblingLimits = SiblingLimits(),
+            hintLimit: Int = Self.standardHintLimit, tokenSpace: TokenSpace, rejectsWritesAtStart: Bool = false
+        ) {
+            self.durability = durability
+            self.rejectsWritesAtStart = rejectsWritesAtStart
+            self.limits = limits
+            self.hintLimit = hintLimit
+            self.tokenSpace = tokenSpace
+        }
+    }
+}
