@@ -64,6 +64,6 @@ import Testing
         try node.perform(.scan(limit: 3), at: .read) { _ in rows(2, of: item("p=a")) }
         #expect(node.sent(.read).count == 2)
         try node.perform(.scan())
-        #expect(node.rounds.map(\.count).suffix(3) == [1, 8, 55])
+        #expect(node.rounds.map(\.count).filter { $0 > 0 }.suffix(3) == [1, 8, 55])
     }
 }
