@@ -35,6 +35,8 @@ static const toystore_file dashboard[] = {
 #embed "../../Interfaces/NodeDashboard/Page/charts.js"
     END BEGIN("usage.js")
 #embed "../../Interfaces/NodeDashboard/Page/usage.js"
+    END BEGIN("queues.js")
+#embed "../../Interfaces/NodeDashboard/Page/queues.js"
     END BEGIN("members.js")
 #embed "../../Interfaces/NodeDashboard/Page/members.js"
     END BEGIN("maintenance.js")

@@ -4,6 +4,7 @@ import json
 import re
 import socket
 from base64 import b64decode
+from contextlib import ExitStack
 from urllib.error import HTTPError
 from urllib.parse import urlsplit
 from urllib.request import urlopen
@@ -232,6 +233,20 @@ def a_shared_database_is_followed_and_edited_and_its_ballots_are_folded(page):
     expect(ballot).to_be_visible()
 
 
+def the_overview_has_queues_and_their_waiting_workers(page):
+    redis(page.url, "atomic-13", ("RPUSH", MARKUP, *range(2000)), ("ZADD", "later", 1, "job"), ("SET", "plain", "x"))
+    address = ("127.0.0.1", urlsplit(page.url).port + 2)
+    with ExitStack() as stack:
+        for _ in range(3):
+            stack.enter_context(socket.create_connection(address)).sendall(b"SELECT 13\r\nBLPOP mails 0\r\n")
+        page.get_by_role("link", name="Overview").click()
+        rows = page.locator("#queues tbody tr", has_text="Atomic 13")
+        expect(rows.locator(":nth-child(4)")).to_have_text(["0", "2,000", "1"])
+        expect(rows.locator(":nth-child(5)")).to_have_text(["3", "0", "0"])
+        expect(rows.locator("a")).to_have_text(["mails", re.compile(re.escape(MARKUP[:20])), "later"])
+    expect(rows).to_have_count(2)
+
+
 def a_wrong_parameter_is_named(page):
     redis(page.url, "atomic-8", ("RPUSH", "list", 1), ("SADD", "set", 1))
     value = "/value?db=atomic-8&key="
@@ -239,7 +254,7 @@ def a_wrong_parameter_is_named(page):
         "?db=1", "/keys?db=16", "/keys?db=1&db=1", "/keys?limit=0", "/keys?folders=1", "/keys?prefix=%f",
         "/keys?cursor=!", f"/keys?db=1&prefix={'x' * 4096}", "/keys?db=atomic-8&reverse=true",
         "/keys?db=atomic-8&cursor=-1", "/value?key=k&db=1", f"{value}list&cursor={2**63 - 1}", f"{value}list&member=1",
-        f"{value}set&reverse=true", f"{value}set&cursor=0&member=1",
+        f"{value}set&reverse=true", "/keys?db=1&queues=true", f"{value}set&cursor=0&member=1",
     ):
         problem = get(page, path)
         assert (problem["status"], problem["parameter"]) == (400, re.findall(r"(\w+)=", path)[-1]), problem
@@ -256,5 +271,6 @@ CHECKS = (
     markup_and_any_bytes_stay_text_and_fit_a_phone,
     a_page_of_large_elements_is_short,
     a_shared_database_is_followed_and_edited_and_its_ballots_are_folded,
+    the_overview_has_queues_and_their_waiting_workers,
     a_wrong_parameter_is_named,
 )

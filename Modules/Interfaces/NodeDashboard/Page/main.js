@@ -12,6 +12,7 @@ import { setUpKeys } from "./keys.js";
 import { setUpListing } from "./listing.js";
 import { renderEvents, renderMaintenance, setUpMaintenance } from "./maintenance.js";
 import { renderMembers } from "./members.js";
+import { renderQueues } from "./queues.js";
 import { RingPicture } from "./ring.js";
 import { renderSummary } from "./summary.js";
 import { setUpTables } from "./tables.js";
@@ -35,6 +36,7 @@ function scheduleRender() {
     ring.render();
     renderCharts(cluster);
     renderUsage(cluster);
+    renderQueues(cluster);
     renderMembers(cluster);
     renderMaintenance(cluster);
     renderEvents(cluster);

@@ -14,6 +14,8 @@ struct AtomicDatabaseScan {
     /// The part of the prefix that fits into a pattern.
     private static let patternBytes: Int = 256
 
+    private static let queueKinds: [ValueKind] = [.list, .sortedSet, .stream]
+
     let request: DatabaseRequest
     let reader: AtomicDatabaseReader
 
@@ -23,22 +25,47 @@ struct AtomicDatabaseScan {
             bytes: request.prefix.readableBytesView.prefix(Self.patternBytes).flatMap { [UInt8(ascii: "\\"), $0] }
                 + [UInt8(ascii: "*")])
         var (names, folders): ([ByteBuffer], Set<ByteBuffer>) = ([], [])
-        for _ in 0..<Self.stepLimit {
-            let scan: Command = Command(
-                "scan", ByteBuffer(string: "\(cursor)"), ByteBuffer(string: "match"), pattern,
-                options: ["count", "\(Self.stepLength)"])
-            let found: [ByteBuffer] = try await reader.run([scan])[0].checked().strings
-            for name in found.dropFirst() where name.begins(with: request.prefix) {
+        let isForQueues = request.flags.contains(.queues)
+        let types: [[String]] = isForQueues ? Self.queueKinds.map { ["type", $0.rawValue] } : [[]]
+        for _ in 0..<Self.stepLimit * types.count {
+            let scans: [Command] = types.map { type in
+                Command(
+                    "scan", ByteBuffer(string: "\(cursor)"), ByteBuffer(string: "match"), pattern,
+                    options: ["count", "\(Self.stepLength / types.count)"] + type)
+            }
+            let found: [[ByteBuffer]] = try await reader.run(scans).map { try $0.checked().strings }
+            for name in found.flatMap({ $0.dropFirst() }) where name.begins(with: request.prefix) {
                 if let folder = request.folder(of: name) { folders.insert(folder) } else { names.append(name) }
             }
-            cursor = found.first.flatMap { UInt32(String(buffer: $0)) } ?? 0
+            cursor = found[0].first.flatMap { UInt32(String(buffer: $0)) } ?? 0
             if cursor == 0 || names.count + folders.count >= request.limit { break }
         }
         var page: DatabaseListing = DatabaseListing()
         page.keys = folders.sorted { $0.precedes($1) }.map(DatabaseListing.Entry.init(folder:))
         page.keys += try await entries(for: names.sorted { $0.precedes($1) })
+        if isForQueues { await addWaiters(to: &page.keys) }
         if cursor != 0 { (page.next, page.searched) = ("\(cursor)", Double(cursor) / Double(UInt32.max)) }
         return page
+    }
+
+    /// Counts the commands that wait for each queue. The first page also gets the other keys that some wait for, which
+    /// need not exist. A runner of an earlier release does not tell.
+    private func addWaiters(to entries: inout [DatabaseListing.Entry]) async {
+        guard let reply = try? await reader.run(.waiters) else { return }
+        let counts = reply.parts.compactMap(\.wholeNumber)
+        let others: Int? = counts.count < DatabaseStep.waitersLimit ? 0 : nil
+        let waiters = zip(reply.strings, counts).filter { $0.0.begins(with: request.prefix) }
+        let awaited = waiters.map(\.0).filter { name in
+            request.folder(of: name) == nil && !entries.contains { $0.isNamed(name) }
+        }
+        if request.cursor == nil, let existing = try? await self.entries(for: awaited) {
+            entries += awaited.map { name in
+                existing.first { $0.isNamed(name) } ?? DatabaseListing.Entry(name, type: "none")
+            }
+        }
+        for index in entries.indices where entries[index].type != "folder" {
+            entries[index].waiting = waiters.first { entries[index].isNamed($0.0) }?.1 ?? others
+        }
     }
 
     /// Describes the keys that still exist.

@@ -15,6 +15,8 @@ struct DatabaseListing: Encodable {
         var secondsLeft: Int?
         /// The number of values, if there are several.
         var siblings: Int?
+        /// The blocked commands that wait for a queue.
+        var waiting: Int?
 
         init(_ name: ByteBuffer, type: String) {
             key = String(validating: name.readableBytesView, as: UTF8.self)
@@ -37,6 +39,10 @@ struct DatabaseListing: Encodable {
             siblings = live.count > 1 ? live.count : nil
             guard live.allSatisfy({ $0.expiry != 0 }), let last = live.map(\.expiry).max() else { return }
             secondsLeft = last > time ? Int((last - time - 1) / 1000 + 1) : 0
+        }
+
+        func isNamed(_ name: ByteBuffer) -> Bool {
+            key?.utf8.elementsEqual(name.readableBytesView) ?? keyBase64?.elementsEqual(name.readableBytesView) ?? false
         }
 
         /// Counts the elements in the JSON of a collection, which is flat, and has a string in each of them.

@@ -24,14 +24,14 @@ struct DatabaseRequest {
         fileprivate var parameters: [Parameter] {
             switch self {
             case .databases: [.sizes]
-            case .keys: [.db, .prefix, .folders, .granted, .cursor, .limit, .after, .reverse, .changes]
+            case .keys: [.db, .prefix, .folders, .granted, .cursor, .limit, .after, .reverse, .changes, .queues]
             case .value: [.db, .key, .member, .cursor, .limit, .reverse]
             }
         }
     }
 
     enum Parameter: String {
-        case db, prefix, key, member, after, cursor, limit, reverse, folders, granted, changes, sizes
+        case db, prefix, key, member, after, cursor, limit, reverse, folders, granted, changes, sizes, queues
     }
 
     let resource: Resource
@@ -87,7 +87,7 @@ struct DatabaseRequest {
                 throw .invalid("limit", "must be from 1 to \(ListRequest.keyLimit), not \(text)")
             }
             limit = number
-        case .reverse, .folders, .granted, .changes, .sizes:
+        case .reverse, .folders, .granted, .changes, .sizes, .queues:
             guard let isSet = Bool(text) else {
                 throw .invalid(parameter.rawValue, "must be true or false, not \(text)")
             }
@@ -110,6 +110,8 @@ struct DatabaseRequest {
             for parameter: Parameter in [.after, .reverse, .changes] where given[parameter] != nil {
                 throw .invalid(parameter.rawValue, "the keys of an atomic database have neither an order nor a feed")
             }
+        } else if given[.queues] != nil {
+            throw .invalid("queues", "only an atomic database has them")
         }
     }
 }

@@ -41,7 +41,7 @@ final class DatabaseOperation {
         switch step.work {
         case .transaction: "EXEC"
         case .watch: "WATCH"
-        case .sizes: "INFO"
+        case .sizes, .waiters: "INFO"
         case .events: "CONFIG"
         // FLUSHALL has rounds without a command of their own.
         case .call, .clear, .expire: commands.first?.first?.keyword.uppercased() ?? "FLUSHALL"

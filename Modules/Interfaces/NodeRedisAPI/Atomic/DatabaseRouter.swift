@@ -30,7 +30,7 @@ struct DatabaseRouter {
         let isWrite: Bool =
             switch work {
             case .call, .transaction, .clear, .events(_?): true
-            case .watch, .sizes, .expire, .events(nil): false
+            case .watch, .sizes, .waiters, .expire, .events(nil): false
             }
         let operation: DatabaseOperation = DatabaseRouter(port: port, login: login, database: number).operation(
             work, isWrite: isWrite)

@@ -231,9 +231,11 @@ struct Execution {
     }
 
     private mutating func openRows(wokenBy key: ByteBuffer? = nil) -> GroupRows {
-        GroupRows(
+        let rows = GroupRows(
             head.trees, version: head.version, reader: reader, limits: batch.limits, wakingKey: key,
             seed: generator.next())
+        if !batch.room.isEmpty { rows.room = batch.room }
+        return rows
     }
 
     private mutating func keep(_ rows: GroupRows) {

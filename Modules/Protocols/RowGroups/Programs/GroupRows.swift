@@ -60,6 +60,9 @@ package final class GroupRows {
     private(set) var isHeld: Bool = false
     private(set) var holdRequests: [WriteHold.Request] = []
 
+    /// The programs that were waiting when the batch began.
+    var room: WaitingRoom?
+
     private let version: UInt64
     private let reader: PageReader
     private let limits: GroupLimits
@@ -88,6 +91,10 @@ package final class GroupRows {
 
     /// The size of all rows, including replaced ones that lower pages still have. It reads no page.
     package var byteCount: Int { root.byteCount }
+
+    /// The rows that programs wait for at this runner, with the numbers of these, the most first. It is not a part of
+    /// the group's state, so nothing that is written may depend on it.
+    package var waiters: [(key: ByteBuffer, count: Int)] { room?.counts ?? [] }
 
     package func value(for key: ByteBuffer) throws(GroupFailure) -> ByteBuffer? {
         let value = try attempt { () throws(GroupFailure) in try reader.value(for: key, in: root) }

@@ -27,6 +27,11 @@ struct WaitingRoom: Sendable {
     var jobs: [Job] { waiters.values.map(\.job) }
     var hasSignals: Bool { !signals.isEmpty || !turn.serials.isEmpty }
 
+    /// The awaited keys with the numbers of their waiters, the most first.
+    var counts: [(key: ByteBuffer, count: Int)] {
+        lines.map { ($0.key, $0.value.count) }.sorted { $0.1 != $1.1 ? $0.1 > $1.1 : $0.0.precedes($1.0) }
+    }
+
     mutating func add(_ waiter: Waiter) {
         let rank: (Instant, UInt64) = waiter.job.rank
         waiters[waiter.job.serial] = waiter

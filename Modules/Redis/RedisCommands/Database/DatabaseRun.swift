@@ -77,6 +77,11 @@ package struct DatabaseRun {
             let rows = database.access.rows
             try StandbyMark.keep(in: rows) { () throws(GroupFailure) in try rows.clear() }
             return .ok
+        case .waiters:
+            return .array(
+                database.access.rows.waiters.prefix(DatabaseStep.waitersLimit).flatMap { key, count in
+                    [.bulk(key.dropping(1 + ByteBuffer.hashBytes)), .integer(count)]
+                })
         }
     }
 

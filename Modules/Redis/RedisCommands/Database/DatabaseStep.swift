@@ -34,12 +34,16 @@ package struct DatabaseStep: Equatable, Sendable {
         case expire
         /// Removes all rows without reading any.
         case clear
+        /// Replies with the keys that most blocked commands wait for, each followed by the number of those.
+        case waiters
     }
 
     /// The numbers of the databases.
     package static let databases: Range<Int> = 0..<16
     /// The name of each database's group.
     package static let groups: [ByteBuffer] = databases.map { ByteBuffer(string: "redis/\($0)") }
+    /// The most keys in a reply to ``Work/waiters``.
+    package static let waitersLimit: Int = 100
     /// Begins the channels, which precede the step. A runner that would not keep to them rejects this tag.
     private static let channelsTag: UInt8 = 64
 
@@ -79,6 +83,7 @@ package struct DatabaseStep: Equatable, Sendable {
             bytes.writeVarint(events.rawValue)
         case .expire: begin(7)
         case .clear: begin(8)
+        case .waiters: begin(9)
         }
     }
 
@@ -108,6 +113,7 @@ package struct DatabaseStep: Equatable, Sendable {
         case 6: work = .events(KeyEvents(rawValue: try bytes.decodeVarint("events")))
         case 7: work = .expire
         case 8: work = .clear
+        case 9: work = .waiters
         default: throw .invalid("step")
         }
     }
