@@ -24,7 +24,9 @@ import Tracing
         return spans.map { path($0).joined(separator: " > ") }.filter { !$0.isEmpty && !$0.hasSuffix("time") }.sorted()
     }
 
-    @Test func `a put is one trace with its coordinator and its replicas, through whichever node it comes`()
+    /// Each owner coordinates the puts that it receives, but only the first one the deletes.
+    @Test(arguments: ["put", "delete"])
+    func `a write is one trace with its coordinator and its replicas, through whichever node it comes`(name: String)
         async throws
     {
         func coordinated(by parent: String) -> [String] {
@@ -33,18 +35,27 @@ import Tracing
                 parent, call, call, "\(call) > replica.write", "\(call) > replica.write", "\(parent) > storage.write",
             ]
         }
-        let forwarded =
-            ["put", "put > coordinator.write"] + coordinated(by: "put > coordinator.write > coordinator.write")
+        let call = "\(name) > coordinator.write"
+        let other =
+            name == "put" ? coordinated(by: name) : [name, call] + coordinated(by: "\(call) > coordinator.write")
         try await withTracer(tracer) {
             try await withNodes(3) { nodes in
-                // While views differ, a node stalls or a connection is new, a put has further spans, or takes another
+                // While views differ, a node stalls or a connection is new, a write has further spans, or takes another
                 // way. The test's time limit ends this loop if the expected traces never appear.
-                var traces: [[String]] = []
-                while traces.sorted(by: { $0.count < $1.count }) != [coordinated(by: "put"), forwarded, forwarded] {
+                var (traces, round): ([[String]], Int) = ([], 0)
+                while traces.sorted(by: { $0.count < $1.count }) != [coordinated(by: name), other, other] {
                     try Task.checkCancellation()
-                    traces = []
+                    (traces, round) = ([], round + 1)
+                    let key = "secret\(round)"
                     for node in nodes {
-                        traces.append(try await paths { _ = try await node.put("secret", for: "secret") })
+                        traces.append(
+                            try await paths {
+                                if name == "put" {
+                                    _ = try await node.put("secret", for: key)
+                                } else {
+                                    _ = try await node.delete(key)
+                                }
+                            })
                     }
                 }
             }

@@ -1,5 +1,5 @@
 public import Causality
-public import StateMachines
+import StateMachines
 
 /// The values of a system that keeps one plain value for each key, in the form that the checkers judge.
 ///
