@@ -47,7 +47,10 @@ extension Setting {
             : Option<String?>(name: flags, help: help, completion: completionKind)
     }
 
-    private var flags: NameSpecification { NameSpecification(names.map { .customLong($0) }) }
+    /// The key comes first, because tools take the first flag in the help for the key of the file.
+    private var flags: NameSpecification {
+        NameSpecification(([key] + names.filter { $0 != key }).map { .customLong($0) })
+    }
 
     private var help: ArgumentHelp {
         let ending = defaultText.map { " (default: \($0))" } ?? ""

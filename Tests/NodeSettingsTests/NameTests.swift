@@ -21,7 +21,7 @@ struct NameTests {
         #expect(try load(flags: ["data": ["here"]], file: "data-dir: there").server.dataDirectory == "here")
     }
 
-    @Test func `a source cannot have both names`() {
+    @Test func `a source cannot give the two names different values`() {
         #expect(throws: ConfigurationFailure.self) {
             try load(variables: ["TOYSTORE_DATA": "a", "TOYSTORE_DATA_DIR": "b"])
         }

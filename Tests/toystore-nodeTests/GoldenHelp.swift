@@ -34,7 +34,7 @@ let goldenHelp = """
       --advertise <host>      The address at which other nodes reach this one. (default: the host)
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
-      --redis-port, --resp-port <port>
+      --resp-port, --redis-port <port>
                               The port of the Redis protocol; 0 disables it. (default: port + 2)
       --redis-atomic-port <port>
                               The port that is one standalone Redis, for job queues. (default: none)
@@ -42,7 +42,7 @@ let goldenHelp = """
                               The port of Redis Sentinel, for the atomic port. (default: none)
       --redis-sentinel-name <name>
                               The master's name at the Sentinel port. (default: mymaster)
-      --redis-advertise, --resp-advertise <host:port>
+      --resp-advertise, --redis-advertise <host:port>
                               The only address that clients of Redis Cluster are given, behind a port
                               mapping or a proxy. (default: none)
       --seed <host[:port]>    A member of the cluster to join; may be repeated. Without one, the node

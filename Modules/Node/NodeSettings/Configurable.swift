@@ -78,8 +78,8 @@ extension Configurable {
                 throw ConfigurationFailure(origin: origin, problem: .unknown(nearest: nearest?.variable))
             }
             let texts = setting.isRepeatable ? SettingVariable.values(in: text) : [text]
-            guard layer[setting.key] == nil else { throw ConfigurationFailure(origin: origin, problem: .repeated) }
-            layer[setting.key] = texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
+            let values = texts.filter { !$0.isEmpty }.map { GivenValue(text: $0, origin: origin) }
+            try layer.add(values, for: setting.key, at: origin)
         }
         return layer
     }

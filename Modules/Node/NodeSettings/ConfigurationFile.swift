@@ -37,10 +37,7 @@ struct ConfigurationFile<Configuration: Configurable> {
         for (key, value) in mapping {
             guard case .scalar(let name) = key else { throw malformed("a key must be a single word", key) }
             let setting = try setting(named: name.string, key)
-            guard layer[setting.key] == nil else {
-                throw ConfigurationFailure(origin: origin(key, name.string), problem: .repeated)
-            }
-            layer[setting.key] = try values(of: setting, value, after: key)
+            try layer.add(values(of: setting, value, after: key), for: setting.key, at: origin(key, name.string))
         }
         return layer
     }

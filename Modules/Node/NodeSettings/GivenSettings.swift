@@ -7,6 +7,16 @@ struct GivenValue: Sendable {
 /// The values from one source (the flags, the environment or the file), by the keys of their settings.
 typealias SettingLayer = [String: [GivenValue]]
 
+extension SettingLayer {
+    /// Sets the values of a setting. Throws if the source has given it others, by another name.
+    mutating func add(_ values: [GivenValue], for key: String, at origin: SettingOrigin) throws(ConfigurationFailure) {
+        if let other = updateValue(values, forKey: key), other.map(\.text) != values.map(\.text) {
+            let reason = "differs from \(other.first?.origin.description ?? key), which is the same setting"
+            throw ConfigurationFailure(origin: origin, problem: .conflict(reason))
+        }
+    }
+}
+
 /// The values from all sources, the strongest source first.
 ///
 /// Only the strongest source counts for a setting, but the values from all sources are checked. Otherwise, an invalid
