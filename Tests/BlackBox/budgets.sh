@@ -93,14 +93,14 @@ start_counted() {
 }
 
 start_counted 1
-within put 30 8.5
-within get 14.2 3.5
+within put 31 8.5
+within get 13 3.5
 start_counted 3
-within put 72 27
+within put 72 23
 within get 31 13.5
 # A hedged read asks one other replica, by hash. Some ask the third too.
 start_counted 3 on
-within get 18.5 7.9
+within get 16 7.7
 
 # Any node may be the runner of a group. If all get the same load, a third of the requests arrive at their runner.
 with_atomic_port=1 start_counted 3
@@ -110,8 +110,8 @@ within push 275 35 1.15 14500
 eventually curl -s -m 60 --fail-with-body -H 'X-Amz-Target: DynamoDB_20120810.CreateTable' \
     -d "$(jq -n --arg table items -f Benchmarks/lib/table.jq)" "$(url 1 /)"
 eventually load PutItem
-within PutItem 420 41 1.8 17000
+within PutItem 410 38 1.8 17000
 # A read logs nothing, but the upkeep may write meanwhile.
-within GetItem 140 16 1.1 20
+within GetItem 118 7.5 1.1 20
 # Two shards share their messages if they have the same runner, which depends on the random IDs of the nodes.
-within TransactGetItems 375 44 3.6 20
+within TransactGetItems 310 14 3.6 20

@@ -74,7 +74,7 @@ for missing in identity membership store; do
 done
 
 # A port is taken while the node waits for its seed. So the node stops just as it opens its first connections.
-for flag in --http-port --resp-port --http-port --resp-port; do
+for flag in --http-port --redis-port --http-port --redis-port; do
     new_port
     seed=$port
     new_port

@@ -36,12 +36,12 @@ done
 
 new_port
 for action in 'has created' 'continues in'; do
-    enter "clear; cd '$folder' && toystore-node --port $port --data-dir welcome --cluster \"Ann's shop\"; echo ended\$?"
+    enter "clear; cd '$folder' && toystore-node --port $port --data-dir welcome --cluster \"Ann's\"; echo ended\$?"
     eventually shows 'Stop: *Ctrl-C'
-    succeeds shows "Toystore [0-9.]* $action the cluster \"Ann's shop\"; its data is in $folder/welcome"
+    succeeds shows "Toystore [0-9.]* $action the cluster \"Ann's\"; its data is in $folder/welcome"
     succeeds eval "$(shows 'Store a value' | sed 's/.*value: *//') -f"
     eval "words=($(shows 'Add a node' | sed 's/.*node: *//'))"
-    [[ ${words[*]} == "toystore-node --port $((port + 10)) --seed 127.0.0.1:$port --cluster Ann's shop" ]] ||
+    [[ ${words[*]} == "toystore-node --port $((port + 10)) --seed 127.0.0.1:$port --cluster Ann's" ]] ||
         fail "the command for a second node is: ${words[*]}"
     terminal send-keys C-c
     eventually shows ended0
