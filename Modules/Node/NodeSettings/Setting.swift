@@ -17,8 +17,7 @@ public struct Setting<Configuration: Configurable>: Sendable {
     /// Whether the setting may be given several times, and then has several values.
     public let isRepeatable: Bool
 
-    /// The name that the manual and the messages use, if it is not the key. A printed configuration has the key, so that
-    /// earlier releases can read it.
+    /// The usual name, if it is not the key. A printed configuration has the key, so that earlier releases read it.
     private var laterName: String?
     private var aliases: [String] = []
 
