@@ -15,6 +15,7 @@ import Testing
         func set(_ next: Mode) { mode = next }
 
         func copy(of key: String) async throws -> Object? {
+            // It never answers. The quorum cancels the call at its deadline.
             if mode == .hanging { try await Task.sleep(for: .seconds(3600)) }
             if mode == .down { throw Down() }
             return copies[key]

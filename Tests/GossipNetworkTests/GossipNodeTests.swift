@@ -9,6 +9,7 @@ import Testing
     }
 
     private func wait(until node: GossipNode, knows wanted: [String]) async throws {
+        // The suite's time limit ends this loop if the members never match.
         while await names(at: node) != wanted { try await Task.sleep(for: .milliseconds(10)) }
     }
 

@@ -38,6 +38,7 @@ import Testing
             guard request.readableBytes == 0 else { return request }
             log.yield("begun")
             defer { log.yield("ended") }
+            // Only its cancellation ends this call.
             try await Task.sleep(for: .seconds(3600))
             return request
         }

@@ -101,6 +101,7 @@ struct ReplicaCalls: Sendable {
                     let event: Event = (try? await body(replicas[position])) ?? .failed(position: position)
                     if !Task.isCancelled { inbox.yield(event) }
                 }
+                // The sleep throws only if it is cancelled, once the replica has answered.
                 group.addTask { try? await Task.sleep(until: deadline) }
                 await group.next()
                 group.cancelAll()
@@ -110,6 +111,7 @@ struct ReplicaCalls: Sendable {
 
     private func endEventsAtDeadline() -> Task<Void, Never> {
         Task {
+            // The sleep throws only if it is cancelled, once the request has ended. Nobody reads the events then.
             try? await Task.sleep(until: deadline)
             inbox.finish()
         }

@@ -134,6 +134,7 @@ public actor GossipNode {
         timer.take()?.task.cancel()
         guard let due = machine.nextDeadline else { return }
         let task: Task<Void, Never> = Task {
+            // Another timer may replace this one during the sleep, or while it waits for the actor afterwards.
             guard (try? await Task.sleep(for: now.duration(to: due))) != nil, !Task.isCancelled else { return }
             timer = nil
             handle(nil)
