@@ -54,4 +54,22 @@ import Testing
         let answers = [1, 2, 3, 5, 5].map { keys.renew(token, at: Instant.zero.advanced(by: step * $0)) }
         #expect(answers == [true, true, true, false, false])
     }
+
+    /// Returns whether a key that was never written keeps its turn after some puts, at once and later.
+    private func isOrdered(after count: Int, collidingEvery period: Int) -> [Bool] {
+        var keys = OrderedKeys()
+        for number in 0..<count {
+            let token = Token(key: "key \(number)")
+            guard !keys.renew(token, at: .zero), number % period == 0 else { continue }
+            // Both other replicas report it.
+            for _ in 1...2 { keys.noteCollision(of: token, at: .zero) }
+        }
+        return [.zero, OrderedKeys.duration].map { keys.renew(Token(key: key), at: Instant.zero.advanced(by: $0)) }
+    }
+
+    @Test func `all keys keep their turn for a while if puts often collide`() {
+        #expect(isOrdered(after: 1000, collidingEvery: 20) == [true, false])
+        #expect(isOrdered(after: 100, collidingEvery: 20) == [false, false])
+        #expect(isOrdered(after: 10_000, collidingEvery: 60) == [false, false])
+    }
 }
