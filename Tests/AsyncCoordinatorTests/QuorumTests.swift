@@ -72,4 +72,15 @@ import Testing
             try await quorum.put("milk", for: "cart")
         }
     }
+
+    @Test func `a cancelled task begins no request, however long its timeout is`() async throws {
+        let quorum = Quorum(replicas: all, timeout: .seconds(Int64.max))
+        try await quorum.put("milk", for: "cart")
+        let task = Task {
+            withUnsafeCurrentTask { $0?.cancel() }
+            try await quorum.put("eggs", for: "cart")
+        }
+        await #expect(throws: CancellationError.self) { try await task.value }
+        #expect(try await texts(quorum) == ["milk"])
+    }
 }

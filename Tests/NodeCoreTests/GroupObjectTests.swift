@@ -259,6 +259,21 @@ import WireFormat
         #expect(try call(.readHead(isAtomic: false), in: cluster) != .read(nil))
     }
 
+    @Test func `a store with a damaged record doubts its copy of a group`() throws {
+        let cluster: VirtualCluster = try VirtualCluster.resting(1)
+        func copy() -> GroupInspection.Copy {
+            let node = cluster.script.nodes[0]
+            var inspector = GroupInspector()
+            let plane = GroupPlane(own: node.view.own, seed: 0)
+            return inspector.inspect(group, in: node.reader, under: node.view, by: plane, at: .zero).copy
+        }
+        try fill(cluster, pages: 3)
+        #expect(copy() == .whole)
+        RecordDamage.flipValues(of: keys.page(name(0), of: group), at: cluster.hosts[0])
+        #expect(try call(.readPage(name(0), isFromAll: false), in: cluster) != .read(bytes(10)))
+        #expect(copy() == .doubted)
+    }
+
     @Test func `a burial can be repeated, and a late one hides no head`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3)
         for host in 0..<2 { #expect(try call(.buryHead, in: cluster, at: host) == .written) }

@@ -17,11 +17,11 @@ import WireFormat
             to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
     }
 
-    private func ask(_ kind: GroupQuestion.Kind, in database: Int, over connection: RPCClientConnection) async throws
-        -> GroupAnswer.Kind
-    {
+    private func ask(
+        _ kind: GroupQuestion.Kind, in database: Int, call: UInt64 = 1, over connection: RPCClientConnection
+    ) async throws -> GroupAnswer.Kind {
         let question = GroupQuestion(
-            group: DatabaseStep.groups[database], sender: 1, call: 1, acknowledged: [], kind: kind)
+            group: DatabaseStep.groups[database], sender: 1, call: call, acknowledged: [], kind: kind)
         var payload = ByteBuffer()
         question.encode(into: &payload)
         payload = try await connection.call(.group, payload: payload, timeout: .seconds(60)).payload
@@ -29,9 +29,12 @@ import WireFormat
     }
 
     private func pop(in database: Int) -> GroupQuestion.Kind {
-        let words = ["BLPOP", "jobs", "30"].map { ByteBuffer(string: $0) }
+        run(DatabaseStep(.call(.command(["BLPOP", "jobs", "30"].map { ByteBuffer(string: $0) })), in: database))
+    }
+
+    private func run(_ step: DatabaseStep) -> GroupQuestion.Kind {
         var program = ByteBuffer()
-        DatabaseStep(.call(.command(words)), in: database).encode(into: &program)
+        step.encode(into: &program)
         return .run(
             GroupQuestion.Attempt(
                 number: 1, ticket: nil, program: program, age: .zero, patience: .seconds(30), lifetime: .seconds(60)))
@@ -58,6 +61,31 @@ import WireFormat
         closing.cancel()
         _ = await closing.result
         await lasting.close()
+        await cluster.stop()
+    }
+
+    @Test func `a runner counts the commands that wait for a key, until their sender is lost`() async throws {
+        let cluster = try await LocalCluster(1)
+        let (workers, asker) = (try await connect(to: cluster.nodes[0]), try await connect(to: cluster.nodes[0]))
+        var call: UInt64 = 2
+        // The suite's time limit ends this loop if the reply never comes.
+        func awaitWaiters(_ wanted: [Reply]) async throws {
+            while true {
+                call += 1
+                let step = DatabaseStep(.waiters, in: 0, options: [.readOnly, .brief])
+                guard case .done(let bytes, _) = try await ask(run(step), in: 0, call: call, over: asker) else {
+                    continue
+                }
+                if try StepOutput.all(in: bytes).first?.reply == .array(wanted) { return }
+            }
+        }
+        try await awaitWaiters([])
+        let pops = [1, 2].map { number in Task { try await ask(pop(in: 0), in: 0, call: number, over: workers) } }
+        try await awaitWaiters([.bulk(ByteBuffer(string: "jobs")), .integer(2)])
+        await workers.close()
+        try await awaitWaiters([])
+        for pop in pops { _ = await pop.result }
+        await asker.close()
         await cluster.stop()
     }
 }
