@@ -266,10 +266,27 @@ let package = Package(
         module(
             "ClusterArchive", in: "Archiving",
             [
-                "PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "KeyQueries",
-                "RowGroups",
-                "TableItems", "TableEngine", "GroupSnapshots", deque, "Ring", "ReplicaHandoff", "Backup",
-                "DynamoProtocol", "NodeCore",
+                "Causality", "Coordinator", "GroupSnapshots", "Hashing", "KeyQueries", "NodeCore", "PlantedBugs",
+                "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat", deque,
+            ]),
+        module(
+            "Standby", in: "Archiving",
+            [
+                "Backup", "Causality", "ClusterArchive", "Coordinator", "DynamoProtocol", "GroupSnapshots", "Hashing",
+                "KeyQueries", "NodeCore", "PlantedBugs", "ReplicaHandoff", "Ring", "RowGroups", "StateMachines",
+                "TableEngine", "TableItems",
+            ]),
+        module(
+            "StandbyFollowing", in: "Archiving",
+            [
+                "Backup", "Causality", "ClusterArchive", "Coordinator", "GroupSnapshots", "KeyQueries", "PlantedBugs",
+                "ReplicaHandoff", "Ring", "Standby", "StateMachines", "TableEngine", "TableItems",
+            ]),
+        module(
+            "TableBackups", in: "Archiving",
+            [
+                "Causality", "ClusterArchive", "DynamoProtocol", "GroupSnapshots", "Standby", "StateMachines",
+                "TableEngine", "TableItems",
             ]),
         tests(
             "ClusterArchive",
@@ -277,7 +294,7 @@ let package = Package(
                 "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
                 "Hashing", "GroupKinds", "NodeCore", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring",
                 "RowGroups",
-                "TableEngine", "IdealComponents",
+                "TableEngine", "IdealComponents", "Standby", "StandbyFollowing", "TableBackups",
             ]),
         module(
             "TableTriggers", in: "Tables",
@@ -407,7 +424,7 @@ let package = Package(
             "GroupKinds", in: "Node",
             [
                 "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "GroupSnapshots",
-                "RedisCommands", "ClusterArchive", "Storage",
+                "RedisCommands", "ClusterArchive", "Storage", "Standby",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Foundation/CLua"),
@@ -442,6 +459,7 @@ let package = Package(
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
                 "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces", "GossipNetwork",
+                "Standby", "TableBackups",
             ]),
         tests(
             "NodeRuntime",
@@ -451,7 +469,7 @@ let package = Package(
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
                 "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "ConnectionAdmission",
-                "IdealComponents",
+                "IdealComponents", "Standby",
             ]),
         module(
             "NodeSettings", in: "Node",
@@ -485,6 +503,7 @@ let package = Package(
                 "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
                 "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
                 "ClusterAdministration", "GroupSnapshots", "ClusterArchive", "TableTriggers", "IdealComponents",
+                "Standby", "StandbyFollowing",
             ]),
         tests(
             "ClusterSimulator",
@@ -516,7 +535,7 @@ let package = Package(
                 "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
                 "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
                 logging, "DynamoProtocol", "RedisCommands", "RowGroups", "ClusterArchive", "TableItems",
-                "ReplicaHandoff", "GroupSnapshots",
+                "ReplicaHandoff", "GroupSnapshots", "Standby",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
@@ -541,6 +560,35 @@ let package = Package(
                 .product(name: "Hummingbird", package: "hummingbird", condition: .when(traits: ["Hummingbird"])),
             ]),
         module("ToystoreSessions", in: "Adapters/Sources", ["StateMachines", "Causality", "ClusterClient"]),
+        module(
+            "CommandSupport", in: "CommandLine",
+            [
+                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "Coordinator",
+                "DynamoProtocol", "GroupKinds", "GroupSnapshots", "JSONText", "KeyQueries", "NodeCore", "ProcessOutput",
+                "RPC", "RedisCommands", "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat",
+                argumentParser, nioLocks, "Standby",
+            ]),
+        module(
+            "DataExports", in: "CommandLine",
+            [
+                "Backup", "CSystemZlib", "Causality", "ClusterClient", "CommandSupport", "Coordinator", "Hashing",
+                "NodeCore", "ProcessOutput", "RedisCommands", "Ring", "StateMachines",
+            ]),
+        module(
+            "DataBackups", in: "CommandLine",
+            [
+                "AccessControl", "ArchivePlaces", "Backup", "Causality", "ClusterArchive", "ClusterClient",
+                "CommandSupport", "Coordinator", "DataExports", "DynamoProtocol", "GroupSnapshots", "NodeCore",
+                "NodeSecurity", "PosixDisk", "ProcessOutput", "RedisCommands", "ReplicaHandoff", "Ring",
+                "StateMachines", "Storage", "TableEngine", "TableItems", argumentParser, "Standby", "StandbyFollowing",
+            ]),
+        module(
+            "RedisImports", in: "CommandLine",
+            [
+                "Backup", "Causality", "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator",
+                "DataExports", "ProcessOutput", "RDBFormat", "RedisCommands", "StateMachines", argumentParser, nioLocks,
+                nioCore, nioPosix, nioSSL,
+            ]),
         // Executables
         executable(
             "toystore-node", in: "Executables/toystore-node",
@@ -555,13 +603,11 @@ let package = Package(
         executable(
             "toystore", in: "Executables/toystore",
             [
-                "CCommandKeeper", "TableTriggers", nioHTTP1,
-                "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC", "ClusterClient",
-                "ProcessOutput",
-                "Backup", "Ring", "ReplicaHandoff", "Storage", "PosixDisk", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "Hashing", "KeyQueries", "RedisCommands", heap, nioLocks, argumentParser, "JSONText",
-                "CSystemZlib", "RDBFormat", nioCore, nioPosix, nioSSL, "RowGroups", "TableEngine", "GroupKinds",
-                "GroupSnapshots", "DynamoProtocol", "TableItems", "ArchivePlaces", "ClusterArchive",
+                "AccessControl", "ArchivePlaces", "Backup", "CCommandKeeper", "Causality", "ClusterArchive",
+                "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator", "DataBackups", "DataExports",
+                "DynamoProtocol", "GroupKinds", "KeyQueries", "NodeCore", "PosixDisk", "ProcessOutput", "RedisCommands",
+                "RedisImports", "Ring", "StateMachines", "Storage", "TableEngine", "TableTriggers", "WireFormat",
+                argumentParser, heap, nioLocks, nioCore, nioHTTP1, nioPosix, nioSSL, "StandbyFollowing", "Standby",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -574,7 +620,8 @@ let package = Package(
                 "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
                 "ClusterArchive",
-                "TableTriggers", "IdealComponents",
+                "TableTriggers", "IdealComponents", "CommandSupport", "DataExports", "DataBackups", "Standby",
+                "StandbyFollowing",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

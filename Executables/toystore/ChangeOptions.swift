@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import FoundationEssentials
 import NodeCore
 import ProcessOutput
@@ -30,8 +31,8 @@ struct ChangeOptions: ParsableArguments {
             (client) async throws(ClientFailure) in
             (try await client.plan(request), try await client.statusJSON())
         }
-        var (json, answer) = (planned, try Plan.decode(MembershipAnswer.self, from: planned))
-        let before = try Plan.decode(ClusterStatus.self, from: status)
+        var (json, answer) = (planned, try NodeJSON.decode(MembershipAnswer.self, from: planned))
+        let before = try NodeJSON.decode(ClusterStatus.self, from: status)
         let members = before.members
         let removesRunningMember = members.contains {
             $0.reachable && $0.answered && answer.plan?.changes.contains(.remove($0.id)) == true
@@ -155,7 +156,7 @@ struct ChangeOptions: ParsableArguments {
         ) { (client) async throws(ClientFailure) in
             try await client.commit(request)
         }
-        return (json, try Plan.decode(MembershipAnswer.self, from: json))
+        return (json, try NodeJSON.decode(MembershipAnswer.self, from: json))
     }
 
     /// Prints a plan, and whether it is applied.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -36,7 +37,7 @@ struct Status: Verb {
             try console.write(json: json)
             guard check else { return }
         }
-        let status = try Self.decode(ClusterStatus.self, from: json)
+        let status = try NodeJSON.decode(ClusterStatus.self, from: json)
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
@@ -60,8 +61,8 @@ struct Ring: Verb {
         }
         guard let status else { return try console.write(json: ring) }
         let report = RingReport(
-            try Self.decode(RingStatus.self, from: ring),
-            members: try Self.decode(ClusterStatus.self, from: status).members)
+            try NodeJSON.decode(RingStatus.self, from: ring),
+            members: try NodeJSON.decode(ClusterStatus.self, from: status).members)
         try console.write(report.text(for: console.screen))
     }
 }
@@ -82,7 +83,7 @@ struct Locate: Verb {
             try await client.locationJSON(of: key.bytes)
         }
         guard !cluster.json else { return try console.write(json: json) }
-        let report = LocationReport(try Self.decode(KeyLocation.self, from: json), of: key)
+        let report = LocationReport(try NodeJSON.decode(KeyLocation.self, from: json), of: key)
         try console.write(report.text(for: console.screen))
     }
 }
@@ -101,6 +102,6 @@ extension ConnectionOptions {
             (client) async throws(ClientFailure) in
             try await client.statusJSON()
         }
-        return try Status.decode(ClusterStatus.self, from: json)
+        return try NodeJSON.decode(ClusterStatus.self, from: json)
     }
 }

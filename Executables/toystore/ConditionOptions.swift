@@ -1,5 +1,6 @@
 import ArgumentParser
 import Causality
+import CommandSupport
 
 /// The condition under which a write or a delete takes effect.
 struct ConditionOptions: ParsableArguments {

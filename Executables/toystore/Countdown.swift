@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// Estimates when work ends, from how fast the amount that is left has shrunk.
 struct Countdown {
     /// The largest amount that was seen, and when it was first seen.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 
 /// Deletes a key.
 struct Delete: Verb {

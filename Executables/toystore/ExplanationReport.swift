@@ -1,3 +1,4 @@
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -15,7 +16,7 @@ struct ExplanationReport {
         var table = Table(columns: [.left, .left, .left, .left, .left, .left])
         table.add(header: ["NAME", "ROLE", "COPY", "VERSION", "WRITTEN", "DOT"], optional: ["DOT", "ROLE"])
         for replica in explanation.replicas {
-            let rows = replica.versions.map { [$0.content, ValueReport.time($0.writtenMilliseconds), $0.dot] }
+            let rows = replica.versions.map { [$0.content, Quantity.time($0.writtenMilliseconds), $0.dot] }
             table.add(
                 [replica.name, "\(replica.role)", "\(replica.state)"] + (rows.first ?? ["–", "", ""]),
                 styles: [2: replica.state == .current ? .good : .warning])

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Causality
 import ClusterClient
+import CommandSupport
 import StateMachines
 
 /// Reads a key.

@@ -1,5 +1,6 @@
 import Causality
 import ClusterClient
+import CommandSupport
 import Coordinator
 import StateMachines
 
@@ -87,5 +88,22 @@ struct KeyWrite {
         case .present: .present
         case .unchanged(let context): .unchanged(since: ContextToken(context, key: key.bytes))
         }
+    }
+}
+
+/// The JSON output of a write: its key, and the context that the writer has now.
+struct WriteReport: Encodable {
+    let key: String?
+    /// Instead of `key`, if the key is not text.
+    let keyBase64: String?
+    let context: String
+    /// Whether the write was atomic; `nil` if it had neither a condition nor --atomic.
+    let atomic: Bool?
+
+    init(key: Key, context: String, atomic: Bool?) {
+        self.key = key.text
+        keyBase64 = key.base64
+        self.context = context
+        self.atomic = atomic
     }
 }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import NodeCore
 import StateMachines
 
@@ -159,7 +160,7 @@ struct Leave: Verb {
                 (client) async throws(ClientFailure) in
                 try await client.stopFormerMember()
             }
-            let answer = try Self.decode(MembershipAnswer.self, from: json)
+            let answer = try NodeJSON.decode(MembershipAnswer.self, from: json)
             switch answer.outcome {
             case .applied:
                 display.clear()

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import FoundationEssentials
 import NodeCore
 import ProcessOutput
@@ -67,7 +68,7 @@ struct LoadReport {
     var line: String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        let time = ValueReport.time(UInt64(max(0, Date().timeIntervalSince1970 * 1000)))
+        let time = Quantity.time(UInt64(max(0, Date().timeIntervalSince1970 * 1000)))
         let line = Line(time: time, cluster: status.cluster, members: rows, usage: status.usage)
         // Strings and finite numbers can always be encoded.
         let data = (try? encoder.encode(line)) ?? Data()

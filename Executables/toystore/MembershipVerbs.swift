@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import NodeCore
 
 /// Shows what changes to the membership would do, and applies them.

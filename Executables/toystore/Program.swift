@@ -1,53 +1,6 @@
 import ArgumentParser
+import CommandSupport
 import NIOConcurrencyHelpers
-
-/// The exit status of the program.
-enum ExitStatus: Int32 {
-    case success = 0
-    /// Not found, several siblings, or a failed precondition.
-    case no = 1
-    /// Wrong usage, or a restore that needs a choice to go on.
-    case usage = 2
-    /// The cluster cannot serve the request, or cannot be reached.
-    case cannotServe = 3
-    /// Not all of the output could be written, or the files of a backup could not be used.
-    case notWritten = 4
-    /// An increment or a write with --atomic may have taken effect.
-    case unknown = 5
-    /// The cluster has denied the login or the request.
-    case denied = 6
-    /// `lock` has lost its lock, and has ended the command. This is EX_TEMPFAIL.
-    case lockLost = 75
-    /// `lock` or `trigger` cannot run its command.
-    case cannotRun = 126
-    /// `lock` or `trigger` does not find its command.
-    case noSuchProgram = 127
-    /// The reader of the output has ended; nothing is reported.
-    case readerEnded = 141
-}
-
-/// Why a command failed: a message for people, and a status for scripts.
-struct CommandFailure: Error, Equatable {
-    let status: ExitStatus
-    let message: String
-    /// A last sentence that ends with a command. Nothing follows it, so that it can be copied.
-    var remedy: String?
-    /// Whether the cause is data that no owner has.
-    var isLoss: Bool = false
-    /// Whether the message needs no prefix: those of the argument parser begin with “Error:”.
-    private let isWhole: Bool
-
-    init(_ status: ExitStatus, _ message: String, isWhole: Bool = false) {
-        self.status = status
-        self.message = message
-        self.isWhole = isWhole
-    }
-
-    var text: String { remedy.map { "\(message) \($0)" } ?? message }
-
-    /// The message as it is printed.
-    var line: String { (isWhole ? "" : "toystore: ") + text + "\n" }
-}
 
 /// A command that works on a cluster.
 protocol Verb: ParsableCommand {
@@ -104,6 +57,7 @@ enum Program {
 
     private static func perform(_ arguments: [String], on console: Console) async throws(CommandFailure) {
         try checkVerb(arguments)
+        try checkKindOfData(arguments)
         do {
             var command = try Toystore.parseAsRoot(arguments)
             if let verb = command as? any Verb {
@@ -116,7 +70,7 @@ enum Program {
         } catch let failure as CommandFailure {
             throw failure
         } catch {
-            let message = RedisServer.hidingLogins(of: arguments, in: Toystore.fullMessage(for: error))
+            let message = CommandFailure.hidingLogins(of: arguments, in: Toystore.fullMessage(for: error))
             guard Toystore.exitCode(for: error) == .success else {
                 throw CommandFailure(.usage, message + dashAdvice(arguments), isWhole: true)
             }
@@ -132,6 +86,24 @@ enum Program {
         else { return }
         throw CommandFailure(
             .usage, "there is no command “\(word)”. \(VerbSuggestion.sentence(for: word, among: names))")
+    }
+
+    /// Rejects a table or a database for a command of plain keys. The parser would suggest an unrelated option.
+    private static func checkKindOfData(_ arguments: [String]) throws(CommandFailure) {
+        guard let verb = arguments.first, ["get", "put", "delete", "increment", "keys", "watch"].contains(verb) else {
+            return
+        }
+        let options = arguments.prefix { $0 != "--" }.map { $0.prefix { $0 != "=" } }
+        let ways = [
+            ("--table", "For items, use aws dynamodb at the HTTP port, or toystore export --table NAME -"),
+            (
+                "--atomic-db",
+                "For a database, use redis-cli at the atomic port, or toystore export --atomic-db NUMBER -"
+            ),
+        ]
+        for (option, way) in ways where options.contains(option[...]) {
+            throw CommandFailure(.usage, "\(verb) is for plain keys, and takes no \(option). \(way)")
+        }
     }
 
     /// Returns advice if a key or a value was taken for an option; otherwise an empty text.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -97,7 +98,7 @@ struct Quarantine: Verb {
             (client) async throws(ClientFailure) in
             try await client.quarantine(ByteBuffer(string: request.json))
         }
-        let page = try Self.decode(QuarantinePage.self, from: json)
+        let page = try NodeJSON.decode(QuarantinePage.self, from: json)
         let lines = page.keys.map { entry in
             guard let key = entry.key else {
                 return
@@ -105,7 +106,7 @@ struct Quarantine: Verb {
             }
             let versions = entry.versions.filter { $0.kind != .tombstone }.map {
                 let size = $0.kind == .expired ? "expired" : Quantity.bytes(UInt64(clamping: $0.bytes))
-                return "\(size), written \(ValueReport.time($0.writtenMilliseconds))"
+                return "\(size), written \(Quantity.time($0.writtenMilliseconds))"
             }
             let name = entry.keyBytes.map { "\(Key(bytes: ByteBuffer(bytes: $0)).quoted) (percent-encoded)" }
             return "\(name ?? Key(bytes: ByteBuffer(string: key)).quoted): \(versions.joined(separator: "; "))\n"

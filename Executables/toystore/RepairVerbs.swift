@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -99,7 +100,7 @@ struct Verify: Verb {
                 (client) async throws(ClientFailure) in
                 try await client.explain(token: token)
             }
-            output.keys.append(try Self.decode(KeyExplanation.self, from: json))
+            output.keys.append(try NodeJSON.decode(KeyExplanation.self, from: json))
         }
         let report = RepairReport(result.status)
         let keys = output.keys.map { ExplanationReport($0).line }.joined()
@@ -147,7 +148,7 @@ struct Explain: Verb {
             (client) async throws(ClientFailure) in
             try await client.explain(key.bytes)
         }
-        let report = ExplanationReport(try Self.decode(KeyExplanation.self, from: json))
+        let report = ExplanationReport(try NodeJSON.decode(KeyExplanation.self, from: json))
         try cluster.json ? console.write(json: json) : console.write(report.text(for: console.screen))
         guard report.isComplete else {
             throw CommandFailure(.cannotServe, "not all copies could be read, so there may be other versions.")
@@ -209,6 +210,6 @@ extension ConnectionOptions {
             (client) async throws(ClientFailure) in
             try await client.repair(ByteBuffer(string: RepairRequest(action: action).json))
         }
-        return (json, try Repair.decode(RepairStatus.self, from: json))
+        return (json, try NodeJSON.decode(RepairStatus.self, from: json))
     }
 }

@@ -1,3 +1,4 @@
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -44,7 +45,7 @@ struct RingReport {
             let ratio = Double(row.owned) * Double(weights) / (Double(copies) * Double(max(1, row.weight)))
             largest = max(largest, ratio)
             table.add([
-                row.name, "\(row.weight)", Quantity.count(UInt64(row.first)), Quantity.count(UInt64(row.owned)),
+                row.name, "\(row.weight)", "\(row.first)", "\(row.owned)",
                 Quantity.decimal(100 * Double(row.owned) / Double(copies), digits: 1) + " %",
                 Quantity.decimal(ratio, digits: 3),
             ])
@@ -53,7 +54,7 @@ struct RingReport {
         text += "\nbalance: the fullest member has \(Quantity.decimal(largest, digits: 3)) times its fair share\n"
         let short = ring.owners.count { $0.count < ring.replicas }
         if short > 0 {
-            let partitions = short == 1 ? "1 partition has" : "\(Quantity.count(UInt64(short))) partitions have"
+            let partitions = short == 1 ? "1 partition has" : "\(short) partitions have"
             text += "\(partitions) fewer than \(ring.replicas) owners: there are not enough members\n"
         }
         return screen.wrapped(text)

@@ -1,3 +1,4 @@
+import CommandSupport
 import NodeCore
 import ProcessOutput
 import StateMachines
@@ -52,7 +53,7 @@ struct StatusReport {
             table.add(
                 [
                     member.name + (member.id == status.`self` ? " *" : ""), member.address, status.state(of: member),
-                    count(member.partitionsOwned), count(member.partitionsHeld),
+                    "\(member.partitionsOwned)", "\(member.partitionsHeld)",
                     member.answered ? count(member.keys) : "-",
                     member.answered ? Quantity.bytes(UInt64(clamping: member.bytes)) : "-",
                     member.answered ? count(member.hintsPending) : "-",

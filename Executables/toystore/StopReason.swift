@@ -1,3 +1,4 @@
+import CommandSupport
 import NodeCore
 
 /// Why a container's node is about to be stopped. The node cannot see that by itself, because a restart and a removal

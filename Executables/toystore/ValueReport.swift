@@ -1,5 +1,6 @@
 import Causality
 import ClusterClient
+import CommandSupport
 import FoundationEssentials
 import ProcessOutput
 import StateMachines
@@ -45,7 +46,7 @@ struct ValueReport: Encodable {
         values = chosen.map { value in
             Value(
                 value: Data(value.bytes.readableBytesView).base64EncodedString(), contentType: value.contentType,
-                written: Self.time(value.written.milliseconds), expires: value.expiry.map(Self.time))
+                written: Quantity.time(value.written.milliseconds), expires: value.expiry.map(Quantity.time))
         }
         sizes = chosen.map(\.bytes.readableBytes)
     }
@@ -64,13 +65,5 @@ struct ValueReport: Encodable {
             \(table.text(indent: 2))Choose one with --sibling NUMBER or --latest, or see them with --all. To merge them, put the \
             merged value with --context \(context)
             """
-    }
-
-    /// Formats wall milliseconds since 1970 in RFC 3339.
-    static func time(_ milliseconds: UInt64) -> String {
-        // The limit is the end of the year 9999, the last that the format can express. The formatter truncates to
-        // milliseconds, and a binary fraction may be just below one: half a millisecond more prevents that.
-        let seconds = Double(min(milliseconds, 253_402_300_799_999)) / 1000 + 0.0005
-        return Date(timeIntervalSince1970: seconds).formatted(Date.ISO8601FormatStyle(includingFractionalSeconds: true))
     }
 }

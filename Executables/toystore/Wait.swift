@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import NodeCore
 import StateMachines
 
@@ -38,7 +39,7 @@ struct Wait: Verb {
         let deadline: ContinuousClock.Instant? = atMost.map { .now + $0 }
         let json = try await cluster.waitForTransfers(
             on: console, atMost: atMost, needsAllMembers: true, members: members ?? 0)
-        let status: ClusterStatus = try Self.decode(ClusterStatus.self, from: json)
+        let status: ClusterStatus = try NodeJSON.decode(ClusterStatus.self, from: json)
         if archive || status.archive != nil {
             try await ArchiveWait(insists: archive, deadline: deadline).run(in: cluster, on: console)
         }
@@ -68,7 +69,7 @@ extension ConnectionOptions {
                     (client) async throws(ClientFailure) in
                     try await client.statusJSON()
                 }
-                let status = try Wait.decode(ClusterStatus.self, from: json)
+                let status = try NodeJSON.decode(ClusterStatus.self, from: json)
                 watch.receive(status)
                 if let unfinished = watch.unfinishedWork {
                     work = unfinished

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import KeyQueries
 import StateMachines
 

@@ -7,6 +7,7 @@ import Testing
 
 @testable import ClusterArchive
 @testable import DynamoProtocol
+@testable import Standby
 
 struct TableLoadTests {
     private static let itemCount: Int = 40

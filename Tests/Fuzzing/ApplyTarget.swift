@@ -1,6 +1,7 @@
 import ClusterArchive
 import DynamoProtocol
 import GroupSnapshots
+import Standby
 import StateMachines
 import TableEngine
 import TableItems

@@ -1,6 +1,9 @@
 import FoundationEssentials
 import StateMachines
 
+@testable import CommandSupport
+@testable import DataExports
+
 extension FuzzTarget {
     /// The lines that `toystore import` reads.
     static func imports() throws -> FuzzTarget {
@@ -25,10 +28,4 @@ extension FuzzTarget {
             while (try? reader.next()) != nil {}
         }
     }
-}
-
-/// What `ExportLine` needs of the command line's `Key` in order to compile. Only an export uses it.
-struct Key {
-    let bytes: ByteBuffer
-    let printableText: String?
 }

@@ -10,6 +10,7 @@ import NodeGate
 import RPC
 import ReplicaHandoff
 import Ring
+import Standby
 import StateMachines
 import TableItems
 import Testing

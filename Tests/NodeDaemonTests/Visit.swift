@@ -16,6 +16,7 @@ import RPC
 import RedisCommands
 import Ring
 import RowGroups
+import Standby
 import StateMachines
 import TableItems
 import WireFormat

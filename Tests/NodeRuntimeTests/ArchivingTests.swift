@@ -9,6 +9,7 @@ import NodeCore
 import NodeGate
 import RedisCommands
 import RowGroups
+import Standby
 import StateMachines
 import TableItems
 import Testing

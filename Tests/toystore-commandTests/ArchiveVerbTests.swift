@@ -2,9 +2,12 @@ import ArgumentParser
 import ClusterArchive
 import FoundationEssentials
 import Ring
+import Standby
 import StateMachines
 import Testing
 
+@testable import CommandSupport
+@testable import DataBackups
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct ArchiveVerbTests {
@@ -98,8 +101,10 @@ import Testing
             (["--table", "orders", "--named-backup", "b"], .no, "0 backups"),
             (["--named-backup", "b"], .usage, "exactly one --table"), (["--follow", "--at", "1m"], .usage, "takes no"),
             (["--verify", "--table", "orders"], .usage, "takes no"), (["--accept-damage"], .usage, "is for a backup"),
-        ] as [([String], toystore.ExitStatus, String)])
-    func `a restore that cannot succeed writes nothing`(options: [String], status: toystore.ExitStatus, text: String)
+        ] as [([String], CommandSupport.ExitStatus, String)])
+    func `a restore that cannot succeed writes nothing`(
+        options: [String], status: CommandSupport.ExitStatus, text: String
+    )
         async throws
     {
         try folder.removeData(of: 1)

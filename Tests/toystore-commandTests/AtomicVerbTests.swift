@@ -4,6 +4,7 @@ import StateMachines
 import Testing
 import WireFormat
 
+@testable import CommandSupport
 @testable import toystore
 
 /// What the verbs do if an operation is not atomic, or fails. `atomic-commands.sh` runs them with real nodes.
@@ -36,7 +37,7 @@ import WireFormat
 
     @Test(arguments: [["increment", "key"], ["put", "key", "a", "--atomic"], ["delete", "key", "--atomic"]])
     func `the exit status tells whether an operation may have been applied`(_ call: [String]) async throws {
-        let failures: [(RequestFailure, toystore.ExitStatus, String)] = [
+        let failures: [(RequestFailure, CommandSupport.ExitStatus, String)] = [
             (.timeout(required: 2, available: 1, outcome: .unknown), .unknown, "before you repeat"),
             (.timeout(required: 2, available: 1, outcome: .notApplied), .cannotServe, "Nothing was written."),
             (Self.rejection, .cannotServe, "upgrade all members"),

@@ -14,6 +14,8 @@ import Synchronization
 import Testing
 
 @testable import Backup
+@testable import CommandSupport
+@testable import DataBackups
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct BackupVerbTests {

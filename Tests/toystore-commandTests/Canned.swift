@@ -1,5 +1,6 @@
 import NodeCore
 
+@testable import CommandSupport
 @testable import toystore
 
 /// The JSON answers of a node to requests about the membership.

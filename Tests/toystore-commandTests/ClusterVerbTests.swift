@@ -3,6 +3,7 @@ import NodeCore
 import ProcessOutput
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct ClusterVerbTests {

@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 import WireFormat
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct DataVerbTests {
@@ -93,7 +94,7 @@ import WireFormat
 
     @Test func `a time is printed with its exact millisecond`() {
         for millisecond in UInt64(0)..<1000 {
-            let text = ValueReport.time(1_763_848_000_000 + millisecond)
+            let text = Quantity.time(1_763_848_000_000 + millisecond)
             let digits = String(1000 + millisecond).dropFirst()
             #expect(text == "2025-11-22T21:46:40.\(digits)Z")
         }

@@ -2,6 +2,7 @@ import ArgumentParser
 import FoundationEssentials
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 /// Rules for all verbs. The parser lists them, so a new verb is tested without a change here.

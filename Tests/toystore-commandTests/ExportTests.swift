@@ -2,6 +2,8 @@ import FoundationEssentials
 import Glibc
 import Testing
 
+@testable import CommandSupport
+@testable import DataExports
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct ExportTests {

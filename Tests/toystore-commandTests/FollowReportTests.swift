@@ -1,6 +1,9 @@
 import ClusterArchive
+import Standby
+import StandbyFollowing
 import Testing
 
+@testable import DataBackups
 @testable import toystore
 
 @Suite struct FollowReportTests {

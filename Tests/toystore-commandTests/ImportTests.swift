@@ -2,6 +2,8 @@ import Coordinator
 import FoundationEssentials
 import Testing
 
+@testable import CommandSupport
+@testable import DataExports
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct ImportTests {
@@ -32,10 +34,10 @@ import Testing
     }
 
     @Test(arguments: [
-        (#"{"checkpoint":{"keys":2}}"#, toystore.ExitStatus.success), (#"{"checkpoint":{"keys":3}}"#, .no),
+        (#"{"checkpoint":{"keys":2}}"#, CommandSupport.ExitStatus.success), (#"{"checkpoint":{"keys":3}}"#, .no),
         (#"{"checkpoint":{"keys":2,"next":"9"}}"#, .no), (#"{"key":"cu"#, .no), ("{}\n", .usage),
     ])
-    func `an import notices missing and malformed lines`(end: String, status: toystore.ExitStatus) async throws {
+    func `an import notices missing and malformed lines`(end: String, status: CommandSupport.ExitStatus) async throws {
         try await withFile((ExportLine(export: Self.header).jsonLine + Self.keys + end).utf8) { file in
             try await StoringNode.run { node in
                 #expect(await node.toystore("import", file).status == status)

@@ -4,6 +4,8 @@ import FoundationEssentials
 import StateMachines
 import Testing
 
+@testable import CommandSupport
+@testable import DataExports
 @testable import toystore
 
 /// Files and lines as people and other programs write them.

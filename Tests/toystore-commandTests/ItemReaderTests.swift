@@ -1,5 +1,7 @@
 import Testing
 
+@testable import CommandSupport
+@testable import DataExports
 @testable import toystore
 
 @Suite struct ItemReaderTests {

@@ -5,6 +5,7 @@ import Synchronization
 import Testing
 import WireFormat
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct LeaveAndStopTests {

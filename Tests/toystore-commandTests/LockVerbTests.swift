@@ -1,6 +1,7 @@
 import Coordinator
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 /// What `lock` does before it has a command running. `lock.sh` has the rest.

@@ -2,6 +2,8 @@ import StateMachines
 import Synchronization
 import Testing
 
+@testable import CommandSupport
+@testable import DataBackups
 @testable import toystore
 
 /// The questions and the progress of commands that work on many keys.

@@ -4,6 +4,7 @@ import KeyQueries
 import StateMachines
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct QueryVerbTests {

@@ -1,6 +1,8 @@
 import Backup
 import Testing
 
+@testable import CommandSupport
+@testable import DataBackups
 @testable import toystore
 
 @Suite struct RestoreAfterLossTests {

@@ -1,6 +1,7 @@
 import ProcessOutput
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite struct ScreenTests {

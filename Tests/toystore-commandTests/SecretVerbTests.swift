@@ -2,6 +2,7 @@
 import FoundationEssentials
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct SecretVerbTests {

@@ -1,6 +1,7 @@
 import NodeCore
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite struct StopReasonTests {

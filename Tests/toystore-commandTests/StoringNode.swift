@@ -13,6 +13,7 @@ import StateMachines
 import Synchronization
 import WireFormat
 
+@testable import CommandSupport
 @testable import toystore
 
 /// A node that keeps objects in a dictionary, and runs the program against itself.

@@ -3,6 +3,8 @@ import StateMachines
 import TableItems
 import Testing
 
+@testable import CommandSupport
+@testable import DataExports
 @testable import toystore
 
 @Suite struct TableCopyTests {

@@ -2,6 +2,7 @@ import NodeCore
 import ProcessOutput
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 extension MemberStatus {

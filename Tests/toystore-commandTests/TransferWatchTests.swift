@@ -4,6 +4,7 @@ import ProcessOutput
 import Synchronization
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 /// What `toystore status` and `toystore wait` say about members that move partitions.

@@ -2,6 +2,7 @@ import TableEngine
 import TableTriggers
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 /// Describes a stream that ends with record 42, and refuses all else.
@@ -128,7 +129,7 @@ private struct RefusingEndpoint: StreamEndpoint {
 
     private func isFailure(_ outcome: DeliveryOutcome) -> Bool { if case .failed = outcome { true } else { false } }
 
-    private func expect(_ status: toystore.ExitStatus, of call: String) async throws {
+    private func expect(_ status: CommandSupport.ExitStatus, of call: String) async throws {
         try await StoringNode.run { node in
             let words: [String] = "trigger --node \(node.address) --table abc \(call)".split(separator: " ").map(
                 String.init)

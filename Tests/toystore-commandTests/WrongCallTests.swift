@@ -6,6 +6,7 @@ import ProcessOutput
 import StateMachines
 import Testing
 
+@testable import CommandSupport
 @testable import toystore
 
 @Suite(.timeLimit(.minutes(1))) struct WrongCallTests {
@@ -20,6 +21,8 @@ import Testing
         (["statuss"], "Did you mean status?"),
         (["rep"], "Did you mean replace or repair or reap?"),
         (["serve"], "toystore-node"),
+        (["get", "k", "--table", "users"], "get is for plain keys, and takes no --table. For items, use aws dynamodb"),
+        (["keys", "--atomic-db=1"], "use redis-cli at the atomic port"),
         (["export", "/"], "is a directory"),
         (["export", "/dev/full", "--resume"], "--resume needs a file"),
         (["export", "-", "--table", "one", "--table=two"], "--table takes one value, but has “one” and “two”"),

@@ -2,6 +2,8 @@ import ArchivePlaces
 import ArgumentParser
 import Causality
 import ClusterArchive
+import CommandSupport
+import DataBackups
 
 /// Shows or verifies an archive.
 struct Archive: Verb {

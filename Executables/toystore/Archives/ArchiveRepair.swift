@@ -1,8 +1,11 @@
 import ArchivePlaces
 import Backup
 import ClusterArchive
+import CommandSupport
+import DataBackups
 import ProcessOutput
 import Ring
+import Standby
 
 /// Gives the archiver an order, and waits until it has taken it.
 struct ArchiveRepair {

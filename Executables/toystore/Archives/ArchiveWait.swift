@@ -1,7 +1,10 @@
 import ClusterArchive
 import ClusterClient
+import CommandSupport
+import DataBackups
 import NodeCore
 import Ring
+import Standby
 
 /// Waits until a cluster's archive has a whole point with all writes so far.
 struct ArchiveWait {
@@ -50,7 +53,7 @@ struct ArchiveWait {
 
     private func reportedProblem(through links: MemberLinks) async -> String? {
         guard let json = try? await links.contact.statusJSON() else { return nil }
-        let problems: [HealthProblem]? = try? Wait.decode(ClusterStatus.self, from: json).problems
+        let problems: [HealthProblem]? = try? NodeJSON.decode(ClusterStatus.self, from: json).problems
         return problems?.first { $0.kind == HealthProblem.Kind.archive.rawValue }?.message
     }
 }

@@ -1,7 +1,10 @@
 import ArchivePlaces
 import ArgumentParser
 import ClusterArchive
+import CommandSupport
+import DataBackups
 import Ring
+import StandbyFollowing
 
 /// Ends a cluster's time as a standby.
 struct Promote: Verb, Sendable {

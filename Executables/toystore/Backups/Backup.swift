@@ -1,5 +1,7 @@
 import ArgumentParser
 import Backup
+import CommandSupport
+import DataBackups
 import PosixDisk
 import ProcessOutput
 import Ring

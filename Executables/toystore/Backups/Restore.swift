@@ -1,6 +1,8 @@
 import ArchivePlaces
 import ArgumentParser
 import Backup
+import CommandSupport
+import DataBackups
 
 /// Brings the data of a backup or an archive into a cluster.
 struct Restore: Verb {

@@ -1,11 +1,9 @@
 import ArgumentParser
-import Backup
 import ClusterClient
+import CommandSupport
 import Coordinator
+import DataExports
 import FoundationEssentials
-import Hashing
-import NodeCore
-import Ring
 import StateMachines
 
 /// Writes keys and their values to a file.
@@ -116,24 +114,12 @@ struct Export: Verb {
             return try show(Report(exported: found.count), gaps: found.gaps, after: kind, on: console)
         }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            let header = try await header(for: prefix, with: bulk)
-            let target = try ExportTarget(file, kind, resuming: resume, on: console)
-            let start = try target.begin(with: header)
-            report.exported = start.checkpoint.keys
-            guard let cursor = start.checkpoint.next.flatMap({ UInt64($0) }) else {
-                report.wasComplete = true
-                return try target.finish()
-            }
-            if start.isClusterUnchecked { report.clusterIsUnchecked = true }
-            let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
-            console.ifInterrupted(say: advice)
-            do throws(CommandFailure) {
-                let request = ListRequest(prefix: prefix, cursor: cursor, options: read.options)
-                try await export(request, to: target, with: bulk, on: console, counting: &report)
-                try target.finish()
-            } catch {
-                throw error.adding(advice)
-            }
+            let export = KeyExport(bulk: bulk, prefix: prefix, options: read.options)
+            let found: KeyExport.Outcome = try await export.write(to: file, kind, resuming: resume, on: console)
+            report.exported = found.count
+            if found.wasComplete { report.wasComplete = true }
+            if found.isClusterUnchecked { report.clusterIsUnchecked = true }
+            if !found.missingMembers.isEmpty { report.missingMembers = found.missingMembers }
         }
         guard prefix.readableBytes == 0 else { return try show(report, after: kind, on: console) }
         console.ifInterrupted(say: "The export has all keys, but neither tables nor atomic databases.")
@@ -163,47 +149,5 @@ struct Export: Verb {
         } else {
             try console.write(text, effect: " The export is complete.")
         }
-    }
-
-    private func header(for prefix: ByteBuffer, with bulk: BulkClient) async throws(CommandFailure) -> ExportLine.Header
-    {
-        let cluster = try await bulk.describeCluster()
-        let token = Token(key: ByteBuffer(string: cluster.name), hash: cluster.configuration.hash)
-        return ExportLine.Header(
-            cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: "\(token.value)",
-            prefixBase64: Data(prefix.readableBytesView))
-    }
-
-    /// Writes all pages from that of the request on.
-    private func export(
-        _ request: ListRequest, to target: ExportTarget, with bulk: BulkClient, on console: Console,
-        counting report: inout Report
-    ) async throws(CommandFailure) {
-        var count = report.exported
-        var progress = BulkProgress(on: console, from: BulkProgress.part(before: request.cursor))
-        defer { progress.clear() }
-        let missing = try await bulk.forEachKey(from: request, on: console) {
-            (key) async throws(CommandFailure) -> String? in
-            try await Self.line(of: Key(bytes: key), options: request.options, with: bulk)
-        } collect: { (line: String) throws(CommandFailure) in
-            try target.write(line)
-            count += 1
-        } finish: { (page) throws(CommandFailure) in
-            try target.write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
-            progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
-            if page.next == nil { progress.clear() }
-        }
-        report.exported = count
-        if !missing.isEmpty { report.missingMembers = missing }
-    }
-
-    /// Returns the line of a key, or `nil` if a read finds no value.
-    private static func line(
-        of key: Key, options: RequestOptions, with bulk: BulkClient
-    ) async throws(CommandFailure) -> String? {
-        let read = try await bulk.attempt(to: "read \(key.quoted)") { (client) async throws(ClientFailure) in
-            try await client.get(key.bytes, options: options)
-        }
-        return read.values.isEmpty ? nil : ExportLine(key, read.values, isHidden: read.latest == nil).jsonLine
     }
 }

@@ -1,7 +1,10 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import Coordinator
+import DataExports
 import Glibc
+import RedisImports
 import StateMachines
 
 /// Writes the keys of an export.
@@ -82,7 +85,7 @@ struct Import: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         if RedisServer.isURL(file) {
-            return try await RedisImport(self, on: console).run(
+            return try await fromRedis(on: console).run(
                 server: RedisServer(url: file, options: redis, on: console))
         }
         try AppendOnlyFile.refuse(at: file)
@@ -95,7 +98,7 @@ struct Import: Verb {
         console.ifInterrupted(say: "You can repeat the import.")
         let isNamedRDB: Bool = try lines.peek().first != UInt8(ascii: "{") && file.hasSuffix(".rdb")
         if try RedisImport.takes(lines, redis) || isNamedRDB {
-            return try await RedisImport(self, on: console).run(file: lines)
+            return try await fromRedis(on: console).run(file: lines)
         }
         if let atomicDb { return try await importDatabase(atomicDb, from: lines, on: console) }
         var reader = ExportReader(
@@ -103,7 +106,9 @@ struct Import: Verb {
         var report = ImportReport()
         defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            report = try await importKeys(from: &reader, with: bulk, on: console)
+            var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write))
+            try await run.write(from: &reader, skipping: skip, on: console)
+            report = run.report
         }
         // Even the export of no keys has a header, so this is probably a pipe from an export that has failed.
         guard !reader.isEmpty else { throw CommandFailure(.no, "\(reader.file.name) is empty.") }
@@ -117,6 +122,13 @@ struct Import: Verb {
             throw CommandFailure(
                 .no, "\(reader.file.name) lacks some keys of its export. Complete it with toystore export --resume.")
         }
+    }
+
+    private func fromRedis(on console: Console) throws(CommandFailure) -> RedisImport {
+        guard table == nil, prefix.isEmpty, skip == 0 else {
+            throw CommandFailure(.usage, "an import from Redis takes no --table, --prefix or --skip.")
+        }
+        return RedisImport(redis, into: cluster, database: atomicDb, replacing: replace, write: write, on: console)
     }
 
     private func open(_ path: String) throws(CommandFailure) -> LineFile {
@@ -160,25 +172,6 @@ struct Import: Verb {
         warn(of: run.report.ignoredFields ?? [:], on: console)
         try console.write(cluster.json ? run.report.json : run.report.text, effect: " The items are imported.")
         if let shortfall = run.shortfall { throw CommandFailure(.no, shortfall) }
-    }
-
-    private func importKeys(
-        from reader: inout ExportReader, with bulk: BulkClient, on console: Console
-    ) async throws(CommandFailure) -> ImportReport {
-        let file = reader.file
-        var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write))
-        var progress: BulkProgress?
-        defer { progress?.clear() }
-        while true {
-            let doneLines = max(skip, reader.lineCount)
-            let advice = doneLines > 0 ? "Continue the import with --skip \(doneLines)." : "You can repeat the import."
-            console.ifInterrupted(say: advice)
-            guard let keys = try reader.nextKeys() else { return run.report }
-            try await run.write(keys, advice: advice)
-            // The estimate begins after the first keys, because skipped lines take hardly any time.
-            progress = progress ?? BulkProgress(on: console, from: file.readPart ?? 0)
-            progress?.show("\(reader.lineCount) lines imported", part: file.readPart)
-        }
     }
 
     private func warn(of fields: [String: Int], on console: Console) {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import Coordinator
 import FoundationEssentials
 import KeyQueries
@@ -95,15 +96,5 @@ struct Keys: Verb {
             end: try to.map(keyEncoding.decode)?.bytes, isReversed: reverse, includesValues: values || latest,
             limit: list.limit,
             options: list.options)
-    }
-}
-
-extension Encodable {
-    /// The value as one line of JSON, with sorted keys and a newline at the end.
-    var jsonLine: String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        // Strings and integers can always be encoded.
-        return String(decoding: (try? encoder.encode(self)) ?? Data(), as: UTF8.self) + "\n"
     }
 }

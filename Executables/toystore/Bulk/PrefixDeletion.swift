@@ -1,4 +1,5 @@
 import ClusterClient
+import CommandSupport
 import Coordinator
 import StateMachines
 

@@ -1,5 +1,6 @@
 import Backup
 import ClusterClient
+import CommandSupport
 import NodeCore
 import RedisCommands
 import StateMachines
@@ -31,7 +32,7 @@ struct DatabaseExplanation: Encodable {
         while rest.readableBytes > 0 { names.append(links.cluster.name(of: try rest.decodeNodeID("replica"))) }
         (database, replicas, runner) = (number, names, first == .zero ? nil : links.cluster.name(of: first))
         if let json = try? await links.contact.statusJSON() {
-            usage = try Status.decode(ClusterStatus.self, from: json).usage(ofDatabase: number)
+            usage = try NodeJSON.decode(ClusterStatus.self, from: json).usage(ofDatabase: number)
             usage?.items = nil
             usage?.bytes = nil
         }

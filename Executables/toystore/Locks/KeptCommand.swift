@@ -1,4 +1,5 @@
 import CCommandKeeper
+import CommandSupport
 import Dispatch
 import Glibc
 import StateMachines

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import Glibc
 import ProcessOutput
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterSecrets
+import CommandSupport
 
 /// Creates or changes a secret file.
 struct Secret: Verb {

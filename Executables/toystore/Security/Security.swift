@@ -1,6 +1,7 @@
 import AccessControl
 import ArgumentParser
 import ClusterClient
+import CommandSupport
 import FoundationEssentials
 
 /// Shows the security of a cluster, or requires TLS.

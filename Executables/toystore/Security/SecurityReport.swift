@@ -1,4 +1,5 @@
 import AccessControl
+import CommandSupport
 import ProcessOutput
 
 /// The security of a cluster, for people and as JSON.

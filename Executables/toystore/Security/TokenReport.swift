@@ -1,4 +1,5 @@
 import AccessControl
+import CommandSupport
 import FoundationEssentials
 import ProcessOutput
 import StateMachines

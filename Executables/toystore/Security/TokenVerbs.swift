@@ -2,6 +2,7 @@ import AccessControl
 import ArgumentParser
 import Backup
 import ClusterSecrets
+import CommandSupport
 import Ring
 import StateMachines
 

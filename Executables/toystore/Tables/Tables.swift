@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import ProcessOutput
 import StateMachines
 
@@ -100,8 +101,8 @@ struct Tables: Verb {
             let sizes: [String] = ["ITEMS", "SIZE", "RECEIPTS"] + (hasStreams ? ["RECORDS", "STREAMS", "OUTBOX"] : [])
             var table = Table(columns: [.left, .left] + Array(repeating: .right, count: sizes.count) + [.left, .left])
             table.add(
-                header: ["NAME", "KEYS"] + sizes + ["TTL", "INDEXES"],
-                optional: ["RECEIPTS", "RECORDS", "OUTBOX", "TTL", "KEYS"])
+                header: ["NAME", "SCHEMA"] + sizes + ["TTL", "INDEXES"],
+                optional: ["RECEIPTS", "RECORDS", "OUTBOX", "TTL", "SCHEMA"])
             for row in tables { table.add(row.cells(withStreams: hasStreams)) }
             let notes: [String] = tables.filter(\.restoreIsIncomplete).map {
                 "the restore of \($0.name) is incomplete\n"

@@ -1,4 +1,5 @@
 import ArchivePlaces
+import CommandSupport
 import Dispatch
 import Glibc
 import ProcessOutput

@@ -1,5 +1,6 @@
 import Backup
 import ClusterClient
+import CommandSupport
 import Ring
 import StateMachines
 import Synchronization

@@ -1,3 +1,4 @@
+import CommandSupport
 import TableTriggers
 
 /// Where a trigger calls DynamoDB's interface.

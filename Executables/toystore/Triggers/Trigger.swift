@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import TableTriggers
 
 /// Passes the changes of a table to a function, as an event source mapping of Lambda does.

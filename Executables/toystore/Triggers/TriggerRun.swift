@@ -1,4 +1,5 @@
 import ArchivePlaces
+import CommandSupport
 import FoundationEssentials
 import Glibc
 import TableTriggers

@@ -49,26 +49,12 @@ extension PlantedBug {
     package static var filesGoBeforeTheirNote: PlantedBug { PlantedBug() }
     /// An archiver checks the place's files only at its start.
     package static var lostFileGoesUnnoticed: PlantedBug { PlantedBug() }
-    /// The age of the archive counts from any point, whole or not.
-    package static var partialPointsPassForWhole: PlantedBug { PlantedBug() }
     /// An archiver answers the order of a point with the last one.
     package static var orderIsAnsweredAtOnce: PlantedBug { PlantedBug() }
     /// The wait for the archive ends with a partial point.
     package static var partialPointEndsWait: PlantedBug { PlantedBug() }
     /// A follower applies changes that do not follow the standby's point, but another with its number.
     package static var followerMixesHistories: PlantedBug { PlantedBug() }
-    /// A follower's heartbeat does not say that its attempts fail.
-    package static var followerHidesTrouble: PlantedBug { PlantedBug() }
-    /// A standby merges a follower's keys under the current generation, however long ago it has checked their pass.
-    package static var lateMergeIsStampedAnew: PlantedBug { PlantedBug() }
-    /// A standby can be promoted while a point is being applied.
-    package static var promotionSplitsPoint: PlantedBug { PlantedBug() }
-    /// A standby can be promoted before its first copy is complete.
-    package static var promotionPrecedesFirstCopy: PlantedBug { PlantedBug() }
-    /// A follower that loads the plain keys anew keeps those that the archive lacks.
-    package static var reloadKeepsAbsentKeys: PlantedBug { PlantedBug() }
     /// A follower applies only the changes of a part, although some were missed.
     package static var brokenPartIsFollowed: PlantedBug { PlantedBug() }
-    /// After a pass was given up, a follower lists the plain keys while merges for that pass are under way.
-    package static var reloadOvertakesMerge: PlantedBug { PlantedBug() }
 }

@@ -2,6 +2,7 @@ import ClusterArchive
 import GroupSnapshots
 import RedisCommands
 import RowGroups
+import Standby
 import StateMachines
 
 extension ApplyPort {

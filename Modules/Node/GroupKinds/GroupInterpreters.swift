@@ -3,6 +3,7 @@ import ClusterArchive
 import GroupSnapshots
 import RedisCommands
 import RowGroups
+import Standby
 import StateMachines
 import TableEngine
 

@@ -8,6 +8,7 @@ import TableItems
 import Testing
 
 @testable import ClusterArchive
+@testable import Standby
 
 /// Three members of an ideal cluster, each with its own way to the bucket.
 private final class Electorate {

@@ -3,6 +3,8 @@ import Ring
 import Testing
 
 @testable import ClusterArchive
+@testable import Standby
+@testable import StandbyFollowing
 
 @Suite struct PromotionTests {
     private let site: SecondSite

@@ -15,6 +15,7 @@ import Testing
 
 @testable import ClusterArchive
 @testable import DynamoProtocol
+@testable import Standby
 
 @Suite struct ApplyDeskTests {
     private static let key = KeySchema(partition: KeyAttribute("p", .string))

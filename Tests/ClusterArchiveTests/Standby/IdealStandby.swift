@@ -10,6 +10,7 @@ import RedisCommands
 import ReplicaHandoff
 import Ring
 import RowGroups
+import Standby
 import StateMachines
 import TableEngine
 import TableItems

@@ -9,6 +9,7 @@ import TableEngine
 import Testing
 
 @testable import ClusterArchive
+@testable import TableBackups
 
 @Suite struct BackupCallTests {
     private let client: BackupClient

@@ -10,6 +10,7 @@ import TableEngine
 import Testing
 
 @testable import ClusterArchive
+@testable import TableBackups
 
 @Suite struct RestoreCallTests {
     private let client: BackupClient

@@ -65,5 +65,5 @@ final class ArchiverContext {
 }
 
 extension Duration {
-    var wholeMilliseconds: UInt64 { UInt64(clamping: nanoseconds / 1_000_000) }
+    package var wholeMilliseconds: UInt64 { UInt64(clamping: nanoseconds / 1_000_000) }
 }

@@ -72,7 +72,7 @@ package struct ArchiverLimits: Sendable {
     package init() {}
 
     /// Returns how much older than the present the last point or note may be before points count as stopped.
-    func patience(at interval: Duration) -> Duration { interval * 3 + noteInterval * 2 }
+    package func patience(at interval: Duration) -> Duration { interval * 3 + noteInterval * 2 }
 
     /// Limits for an interval of about a second and a few rows, for tests and the simulator.
     package static var tiny: ArchiverLimits {

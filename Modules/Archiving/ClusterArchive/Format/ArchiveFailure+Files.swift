@@ -26,7 +26,7 @@ extension ArchiveFailure {
                 + "copies of a cluster had written to it: move the manifests of one away, or choose an earlier point")
     }
 
-    static func lostPoint(_ number: Int) -> ArchiveFailure {
+    package static func lostPoint(_ number: Int) -> ArchiveFailure {
         ArchiveFailure(.damaged, "the archive's place has gone back, and has another point \(number) than before")
     }
 

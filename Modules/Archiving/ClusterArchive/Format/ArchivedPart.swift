@@ -142,7 +142,9 @@ package struct ArchivedPart: ArchiveRecord {
     /// The words for the part in a message, such as `the table orders`.
     package var title: String { id.title(name: name) }
 
-    func isUnbroken(after point: Int) -> Bool { unbrokenSince <= point || PlantedBug.brokenPartIsFollowed.isPlanted }
+    package func isUnbroken(after point: Int) -> Bool {
+        unbrokenSince <= point || PlantedBug.brokenPartIsFollowed.isPlanted
+    }
 
     func isValid(at point: Int) -> Bool {
         let bases = [base, nextBase].compactMap { $0 }

@@ -74,5 +74,5 @@ extension RowBlock {
 
 extension ChangedRow {
     /// The bytes that the row takes in memory.
-    var footprint: Int { key.readableBytes + (value?.readableBytes ?? 0) + RowBlock.rowOverhead }
+    package var footprint: Int { key.readableBytes + (value?.readableBytes ?? 0) + RowBlock.rowOverhead }
 }

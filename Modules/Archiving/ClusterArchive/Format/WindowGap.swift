@@ -12,7 +12,7 @@ package struct WindowGap: Equatable, Sendable, Packable {
     package internal(set) var end: UInt64
 
     /// Returns the longest time between two states that an interval explains.
-    static func tolerance(at interval: UInt64) -> UInt64 {
+    package static func tolerance(at interval: UInt64) -> UInt64 {
         max(UInt64(ChosenPoint.intervalsOfOutage) &* interval, shortest)
     }
 

@@ -3,8 +3,8 @@ import StateMachines
 import TableItems
 
 /// What the next archiver needs besides the newest manifest.
-struct ArchiveCheckpoint: ArchiveRecord {
-    let label: ArchiveFile
+package struct ArchiveCheckpoint: ArchiveRecord {
+    package let label: ArchiveFile
     var place: String = ""
     var term: UInt64 = 0
     /// The random ID of the archiver that has begun the term.
@@ -22,11 +22,11 @@ struct ArchiveCheckpoint: ArchiveRecord {
     var hasDroppedBase: Bool = false
     var clock: RetentionClock = RetentionClock()
     var storedBytes: Int = 0
-    var deletedTables: [DeletedTable] = []
+    package var deletedTables: [DeletedTable] = []
 
     init(label: ArchiveFile) { self.label = label }
 
-    init(fields: inout ByteBuffer) throws(DecodingFailure) {
+    package init(fields: inout ByteBuffer) throws(DecodingFailure) {
         label = try fields.unpack()
         place = try fields.unpack()
         term = try fields.unpack()
@@ -44,7 +44,7 @@ struct ArchiveCheckpoint: ArchiveRecord {
         deletedTables = try fields.unpack()
     }
 
-    func encode(fields: inout ByteBuffer) {
+    package func encode(fields: inout ByteBuffer) {
         fields.pack(label, place, term, holder, note, origin.pins, origin.feed, origin.tokens)
         fields.pack(heldUntil, oldestTime, whole, tables, failedBackups, hasDroppedBase)
         fields.pack(clock.time, clock.behindFor, storedBytes, deletedTables)

@@ -32,7 +32,7 @@ package struct LogbookReport: Equatable, Sendable {
         Set(candidates(among: members).map(\.place)).sorted()
     }
 
-    func candidates(among members: [Member]) -> [ArchiverCandidate] {
+    package func candidates(among members: [Member]) -> [ArchiverCandidate] {
         candidates.filter { candidate in members.contains { $0.id == candidate.node && $0.bootID == candidate.bootID } }
     }
 }
@@ -63,7 +63,7 @@ package struct ArchiveStatus: ArchiveRecord {
     package internal(set) var overdueAt: UInt64 = 0
     /// The time before which points are retired.
     var oldestTime: UInt64 = 0
-    var whole: RestorableSpan?
+    package var whole: RestorableSpan?
     /// The number of parts without a complete base.
     package internal(set) var unfinishedBases: Int = 0
     /// The size of the rows that those have so far, and of the bases of the others.
@@ -72,9 +72,9 @@ package struct ArchiveStatus: ArchiveRecord {
     package internal(set) var storedBytes: Int = 0
     package internal(set) var gapCount: Int = 0
     /// About how much of the window the points cover that lack files.
-    var lostTime: UInt64 = 0
+    package var lostTime: UInt64 = 0
     /// The time between two points. Release 0.6 does not tell it.
-    var interval: UInt64 = 10_000
+    package var interval: UInt64 = 10_000
 
     /// Whether everything can be restored at the newest point.
     package var isWhole: Bool { whole != nil && whole?.last == nil }

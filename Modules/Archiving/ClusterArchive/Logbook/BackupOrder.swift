@@ -11,9 +11,9 @@ package struct BackupOrder: ArchiveRecord {
     /// When it was made, in milliseconds since 1970.
     package let time: UInt64
     /// What listings show of the table: when it was created, and its size. The archive does not keep them.
-    var tableTime: UInt64?
-    var itemCount: Int?
-    var byteCount: Int?
+    package var tableTime: UInt64?
+    package var itemCount: Int?
+    package var byteCount: Int?
 
     package init(id: UInt64, name: String, tableID: UInt64, tableName: String, time: UInt64) {
         self.id = id

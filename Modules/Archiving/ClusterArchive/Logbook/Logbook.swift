@@ -8,7 +8,7 @@ import TableItems
 package struct Logbook {
     package static let group: ByteBuffer = ByteBuffer(string: "archive/logbook")
 
-    let scheduler: any Scheduler
+    package let scheduler: any Scheduler
     private let groups: any GroupPort
 
     package init(groups: any GroupPort, scheduler: any Scheduler) {
@@ -31,7 +31,7 @@ package struct Logbook {
     }
 
     /// Asks for a point or a confirmation that begins after this call, and gives the number of the order.
-    func orderPoint(then next: @escaping ArchiveCompletion<Int>) {
+    package func orderPoint(then next: @escaping ArchiveCompletion<Int>) {
         let found: ArchiveCompletion<LogbookRows> = unlessFailed(next) { (stored) throws(ArchiveFailure) in
             let number = (try stored.records(.pointOrder, as: Int.self).first ?? 0) + 1
             var order = LogbookWrite()
@@ -49,7 +49,7 @@ package struct Logbook {
         orderPoint(then: unlessFailed(next) { _ in report(then: next) })
     }
 
-    func hasPoint(for order: Int, then next: @escaping ArchiveCompletion<Bool>) {
+    package func hasPoint(for order: Int, then next: @escaping ArchiveCompletion<Bool>) {
         read([LogbookTag.pointAnswer.range], then: next) { (rows) throws(ArchiveFailure) in
             try rows.records(.pointAnswer, as: Int.self).contains { $0 >= order }
         }
@@ -90,7 +90,7 @@ package struct Logbook {
         perform(GroupRequest(program: LogbookProgram.write(write).packed), then: next)
     }
 
-    func rows(_ tags: [LogbookTag], then next: @escaping ArchiveCompletion<LogbookRows>) {
+    package func rows(_ tags: [LogbookTag], then next: @escaping ArchiveCompletion<LogbookRows>) {
         read(tags.map(\.range), then: next) { $0 }
     }
 

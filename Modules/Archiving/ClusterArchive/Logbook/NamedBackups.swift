@@ -50,14 +50,14 @@ package struct NamedBackups {
         logbook.write(removal(of: id)) { next($0.map { _ in () }) }
     }
 
-    func addition(of order: BackupOrder, details: ByteBuffer?) -> LogbookWrite {
+    package func addition(of order: BackupOrder, details: ByteBuffer?) -> LogbookWrite {
         var write = edit(order.id, order: order, details: details)
         write.expect(LogbookTag.backup.key(of: order.id), toBe: nil)
         write.quota = LogbookWrite.Quota(LogbookTag.backup.range, limit: limit)
         return write
     }
 
-    func removal(of id: UInt64) -> LogbookWrite { edit(id, order: nil, details: nil) }
+    package func removal(of id: UInt64) -> LogbookWrite { edit(id, order: nil, details: nil) }
 
     private func edit(_ id: UInt64, order: BackupOrder?, details: ByteBuffer?) -> LogbookWrite {
         var write = LogbookWrite()

@@ -2,10 +2,10 @@ import StateMachines
 import TableItems
 
 /// The times at which something was restorable, whether or not their points are retired.
-struct RestorableSpan: Equatable, Sendable {
+package struct RestorableSpan: Equatable, Sendable {
     let first: UInt64
     /// `nil` while it is restorable at the newest point.
-    let last: UInt64?
+    package let last: UInt64?
 
     /// Returns the span that follows from a new point.
     static func after(_ old: Self?, isRestorable: Bool, at manifest: PointManifest) -> Self? {
@@ -32,11 +32,11 @@ extension RestorableSpan: Packable {
         self.init(first: window.lowerBound, last: isOpen ? nil : window.upperBound)
     }
 
-    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(first: buffer.unpack(), last: buffer.unpack())
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(first, last) }
+    package func encode(into buffer: inout ByteBuffer) { buffer.pack(first, last) }
 }
 
 extension TableSpan: Packable {

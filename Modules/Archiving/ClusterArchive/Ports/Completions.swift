@@ -1,5 +1,5 @@
 /// Returns a completion that passes a value to `body`, and any failure, also one that `body` throws, to `next`.
-func unlessFailed<Value, Final>(
+package func unlessFailed<Value, Final>(
     _ next: @escaping ArchiveCompletion<Final>, _ body: @escaping (Value) throws(ArchiveFailure) -> Void
 ) -> ArchiveCompletion<Value> {
     { result in
@@ -22,7 +22,7 @@ extension Bucket {
     }
 
     /// Lists the names in a folder after a name, and leaves out those that `parse` does not know.
-    func names<Name>(
+    package func names<Name>(
         in folder: String, after name: String? = nil, parse: @escaping (String) -> Name?,
         then next: @escaping ArchiveCompletion<[Name]>
     ) {

@@ -2,20 +2,20 @@ import GroupSnapshots
 import StateMachines
 
 /// A bucket that repeats a call a few times while another is unavailable.
-final class RetryingBucket: Bucket {
+package final class RetryingBucket: Bucket {
     /// Whether the last attempt has failed.
     private(set) var isFailing: Bool = false
     private let bucket: any Bucket
     private let scheduler: any Scheduler
     private let limits: ArchiveFileLimits
 
-    init(_ bucket: any Bucket, scheduler: any Scheduler, limits: ArchiveFileLimits) {
+    package init(_ bucket: any Bucket, scheduler: any Scheduler, limits: ArchiveFileLimits) {
         self.bucket = bucket
         self.scheduler = scheduler
         self.limits = limits
     }
 
-    func put(_ bytes: ByteBuffer, as name: String, then next: @escaping ArchiveCompletion<Void>) {
+    package func put(_ bytes: ByteBuffer, as name: String, then next: @escaping ArchiveCompletion<Void>) {
         let stored: ArchiveCompletion<Void> = { [self] result in
             guard case .failure(let failure) = result, failure.kind == .inaccessible else { return next(result) }
             // A locked bucket refuses the repetition of a put whose answer was lost.
@@ -27,16 +27,16 @@ final class RetryingBucket: Bucket {
         attempt(then: stored) { self.bucket.put(bytes, as: name, then: $0) }
     }
 
-    func get(_ name: String, range: Range<Int>?, then next: @escaping ArchiveCompletion<ByteBuffer?>) {
+    package func get(_ name: String, range: Range<Int>?, then next: @escaping ArchiveCompletion<ByteBuffer?>) {
         attempt(then: next) { self.bucket.get(name, range: range, then: $0) }
     }
 
-    func list(_ folder: String, after name: String?, then next: @escaping ArchiveCompletion<[BucketFile]>) {
+    package func list(_ folder: String, after name: String?, then next: @escaping ArchiveCompletion<[BucketFile]>) {
         attempt(then: next) { self.bucket.list(folder, after: name, then: $0) }
     }
 
     /// A file that is locked says nothing about the bucket.
-    func delete(_ name: String, then next: @escaping ArchiveCompletion<Void>) {
+    package func delete(_ name: String, then next: @escaping ArchiveCompletion<Void>) {
         let deleted: ArchiveCompletion<Void> = { result in
             if case .failure(let failure) = result, failure.kind == .inaccessible { self.isFailing = false }
             next(result)

@@ -75,7 +75,7 @@ package final class PointReader {
     }
 
     /// Whether the sorted changes are lost, so that only a new reader can go on.
-    var hasLostChanges: Bool { scratch.hasFailed }
+    package var hasLostChanges: Bool { scratch.hasFailed }
 
     /// Removes the scratch files. A preparation that is under way fails.
     package func close(then next: @escaping () -> Void) { scratch.close(then: next) }

@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NodeCore
 import Ring
+import Standby
 import StateMachines
 import Storage
 

@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NodeCore
 import Ring
+import Standby
 import StateMachines
 
 /// Gets the writes so far into the archive before a node stops, or logs what that may lack. The node cannot know

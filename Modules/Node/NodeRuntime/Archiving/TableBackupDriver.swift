@@ -9,6 +9,7 @@ import NodeGate
 import Ring
 import RowGroups
 import Synchronization
+import TableBackups
 import TableEngine
 
 /// Runs a node's `TableBackupDesk` on the archiver's loop.

@@ -7,6 +7,7 @@ import NodeCore
 import NodeGate
 import NodeMetrics
 import NodeSecurity
+import Standby
 import Storage
 import Synchronization
 import TableEngine

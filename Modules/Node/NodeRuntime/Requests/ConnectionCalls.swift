@@ -12,6 +12,7 @@ import NodeSecurity
 import RPC
 import RedisCommands
 import RowGroups
+import Standby
 import StateMachines
 import TableItems
 import WireFormat

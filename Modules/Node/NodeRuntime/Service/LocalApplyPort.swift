@@ -11,6 +11,7 @@ import NodeGate
 import RedisCommands
 import Ring
 import RowGroups
+import Standby
 import StateMachines
 import Synchronization
 import TableEngine

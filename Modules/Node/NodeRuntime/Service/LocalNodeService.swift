@@ -9,6 +9,7 @@ import NodeMetrics
 import NodeSecurity
 import ReplicaHandoff
 import Ring
+import Standby
 import StateMachines
 import Storage
 import Synchronization

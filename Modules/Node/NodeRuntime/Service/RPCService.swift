@@ -10,6 +10,7 @@ import NodeCore
 import NodeGate
 import NodeSecurity
 import Ring
+import Standby
 import TableItems
 import WireFormat
 

@@ -1,7 +1,7 @@
 import StateMachines
 
 /// A key of the atomic port with some of its value, in a form that does not depend on the layout of the rows. The guide
-/// to backups describes the items of each kind.
+/// to exports describes the items of each kind.
 package struct KeyPart: Equatable, Sendable {
     package let name: ByteBuffer
     package let kind: ValueKind

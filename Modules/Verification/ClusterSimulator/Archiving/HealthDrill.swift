@@ -5,6 +5,7 @@ import Histories
 import IdealComponents
 import NodeCore
 import Ring
+import Standby
 import StateMachines
 
 /// An operator who trusts the health check and `toystore wait`, while the place loses files, goes back, and is locked.

@@ -15,6 +15,8 @@ import RedisCommands
 import ReplicaHandoff
 import Ring
 import RowGroups
+import Standby
+import StandbyFollowing
 import Storage
 import TableEngine
 import TableTriggers

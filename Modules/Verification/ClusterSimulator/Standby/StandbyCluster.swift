@@ -5,6 +5,7 @@ import NodeCore
 import Reaping
 import Ring
 import RowGroups
+import Standby
 import StateMachines
 import TableItems
 

@@ -3,6 +3,8 @@ import Causality
 import ClusterArchive
 import GroupSnapshots
 import Ring
+import Standby
+import StandbyFollowing
 import StateMachines
 import TableItems
 

@@ -8,6 +8,7 @@ import NodeCore
 import ReplicaHandoff
 import Ring
 import RowGroups
+import Standby
 import StateMachines
 import Storage
 import TableEngine

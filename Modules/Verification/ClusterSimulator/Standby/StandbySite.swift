@@ -4,6 +4,8 @@ import Histories
 import IdealComponents
 import NodeCore
 import Ring
+import Standby
+import StandbyFollowing
 import StateMachines
 
 /// A primary's archive, a cluster that follows it, and what their operator does and expects.

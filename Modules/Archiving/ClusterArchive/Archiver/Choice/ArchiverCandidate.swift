@@ -3,19 +3,19 @@ import TableItems
 
 /// The row of the logbook by which a running node offers to archive.
 package struct ArchiverCandidate: ArchiveRecord {
-    let node: NodeID
+    package let node: NodeID
     let bootID: UInt64
     /// Its position in the queue. The lowest is the first.
     let turn: UInt64
     /// Its setting `--archive`.
     let place: String
     /// Its other settings; `nil` if it runs release 0.6.
-    var times: Times?
+    package var times: Times?
 
     /// `--archive-every` and `--archive-keep`, in milliseconds.
-    struct Times: Equatable, Sendable {
-        let interval: Int
-        let retention: Int
+    package struct Times: Equatable, Sendable {
+        package let interval: Int
+        package let retention: Int
     }
 
     var key: ByteBuffer {

@@ -1,0 +1,93 @@
+import Backup
+import ClusterClient
+import CommandSupport
+import Coordinator
+import FoundationEssentials
+import Hashing
+import NodeCore
+import Ring
+import StateMachines
+
+/// Writes the plain keys with a prefix to a file, with a checkpoint after each page of their listing.
+package struct KeyExport: Sendable {
+    package struct Outcome {
+        /// The keys in the file, also those of an earlier run.
+        package var count: Int
+        /// Whether the file had a finished export, so that the cluster's keys were not read.
+        package var wasComplete: Bool = false
+        /// Whether the file was continued although it does not have the ID of its cluster.
+        package var isClusterUnchecked: Bool = false
+        /// The members that have not listed their keys, which a quorum of others has done.
+        package var missingMembers: [String] = []
+    }
+
+    package let bulk: BulkClient
+    package let prefix: ByteBuffer
+    package let options: RequestOptions
+
+    package init(bulk: BulkClient, prefix: ByteBuffer, options: RequestOptions) {
+        self.bulk = bulk
+        self.prefix = prefix
+        self.options = options
+    }
+
+    package func write(to file: String, _ kind: ExportTarget.Kind, resuming: Bool, on console: Console)
+        async throws(CommandFailure) -> Outcome
+    {
+        let header = try await header()
+        let target = try ExportTarget(file, kind, resuming: resuming, on: console)
+        let start = try target.begin(with: header)
+        guard let cursor = start.checkpoint.next.flatMap({ UInt64($0) }) else {
+            try target.finish()
+            return Outcome(count: start.checkpoint.keys, wasComplete: true)
+        }
+        var outcome = Outcome(count: start.checkpoint.keys, isClusterUnchecked: start.isClusterUnchecked)
+        let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
+        console.ifInterrupted(say: advice)
+        do throws(CommandFailure) {
+            let request = ListRequest(prefix: prefix, cursor: cursor, options: options)
+            try await export(request, to: target, on: console, counting: &outcome)
+            try target.finish()
+        } catch {
+            throw error.adding(advice)
+        }
+        return outcome
+    }
+
+    private func header() async throws(CommandFailure) -> ExportLine.Header {
+        let cluster = try await bulk.describeCluster()
+        let token = Token(key: ByteBuffer(string: cluster.name), hash: cluster.configuration.hash)
+        return ExportLine.Header(
+            cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: "\(token.value)",
+            prefixBase64: Data(prefix.readableBytesView))
+    }
+
+    /// Writes all pages from that of the request on.
+    private func export(
+        _ request: ListRequest, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
+    ) async throws(CommandFailure) {
+        var count = outcome.count
+        var progress = BulkProgress(on: console, from: BulkProgress.part(before: request.cursor))
+        defer { progress.clear() }
+        let missing = try await bulk.forEachKey(from: request, on: console) {
+            (key) async throws(CommandFailure) -> String? in
+            try await line(of: Key(bytes: key))
+        } collect: { (line: String) throws(CommandFailure) in
+            try target.write(line)
+            count += 1
+        } finish: { (page) throws(CommandFailure) in
+            try target.write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
+            progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
+            if page.next == nil { progress.clear() }
+        }
+        (outcome.count, outcome.missingMembers) = (count, missing)
+    }
+
+    /// Returns the line of a key, or `nil` if a read finds no value.
+    private func line(of key: Key) async throws(CommandFailure) -> String? {
+        let read = try await bulk.attempt(to: "read \(key.quoted)") { (client) async throws(ClientFailure) in
+            try await client.get(key.bytes, options: options)
+        }
+        return read.values.isEmpty ? nil : ExportLine(key, read.values, isHidden: read.latest == nil).jsonLine
+    }
+}

@@ -1,0 +1,61 @@
+import CommandSupport
+import Glibc
+import ProcessOutput
+import StateMachines
+
+/// Writes the items of a table in the format of DynamoDB's exports.
+package struct TableExport {
+    package let name: String
+    package let links: MemberLinks
+
+    package init(name: String, links: MemberLinks) {
+        self.name = name
+        self.links = links
+    }
+
+    /// Returns what the scan does. The format has no last line, so a file gets its name only when it is complete.
+    package func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws
+        -> TableScan.Outcome
+    {
+        let table = try RemoteTable(name, through: links)
+        let live = try await table.existingDefinition()
+        let draft: String = "\(path).\(String(UInt32.random(in: 0 ... .max), radix: 16)).incomplete"
+        let file: LineFile? =
+            switch kind {
+            case .standardOutput: nil
+            case .stream: try LineFile(path, flags: O_WRONLY | O_NOCTTY)
+            case .file: try LineFile(draft, flags: O_WRONLY | O_CREAT | O_EXCL)
+            }
+        defer { if kind == .file { unlink(draft) } }
+        let gzip: Gzip? = path.hasSuffix(".gz") ? Gzip() : nil
+        func emit(_ items: [JSONSlice], isLast: Bool) throws(CommandFailure) {
+            var bytes: [UInt8] = []
+            for item in items { bytes += JSONSlice(members: [("Item", item)]).bytes + [UInt8(ascii: "\n")] }
+            if let gzip { bytes = gzip.compress(bytes, isLast: isLast) }
+            if let file { try file.write(bytes: bytes) } else { try console.write(ByteBuffer(bytes: bytes)) }
+        }
+        let result = try await RemoteSnapshot.with(table: name, through: links, on: console) {
+            (snapshot) -> TableScan.Outcome in
+            var scan = TableScan(table: table, definition: live, snapshot: nil, skipsLoss: true)
+            var lack: String?
+            do {
+                guard let pinned = try await snapshot.tables().first?.definition else {
+                    throw CommandFailure(.no, "the table \(name) was deleted while it was read.")
+                }
+                scan = TableScan(table: table, definition: pinned, snapshot: snapshot, skipsLoss: true)
+            } catch let found as RemoteSnapshot.Lack {
+                lack = found.reason
+            }
+            var outcome = try await scan.run(on: console) { try emit($0, isLast: false) }
+            if let lack { outcome.lack = lack }
+            return outcome
+        }
+        try emit([], isLast: true)
+        guard kind == .file else { return result }
+        try file?.sync()
+        guard rename(draft, path) == 0 else {
+            throw CommandFailure(.notWritten, "cannot write to “\(path)”: \(OutputFailure(code: errno)).")
+        }
+        return result
+    }
+}
