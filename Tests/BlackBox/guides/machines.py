@@ -32,9 +32,15 @@ class Machine:
         self._output = home.with_suffix(".output")
         # On a terminal, curl does not show its progress either.
         (home / ".curlrc").write_text("no-progress-meter\n")
-        environment = {"HOME": home, "PATH": f"{path}:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8"}
+        self._environment = {"HOME": home, "PATH": f"{path}:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8"}
+        self._launcher = launcher
+        self.open_shell()
+
+    def open_shell(self) -> None:
+        """Takes a new shell for the commands that follow. What the previous one has started keeps running."""
         self._shell = subprocess.Popen(
-            [*launcher, "bash"], cwd=home, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0
+            [*self._launcher, "bash"], cwd=self.home, env=self._environment,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
         )
 
     def run(self, command, seconds):
@@ -43,6 +49,10 @@ class Machine:
         self._shell.stdin.write(f"{{ {command}\n}} </dev/null &>{shlex.quote(str(self._output))}; echo $?\n".encode())
         has_ended = select.select([self._shell.stdout], [], [], seconds)[0]
         return int(self._shell.stdout.readline()) if has_ended else None, self.output()
+
+    def start(self, command: str, seconds: float) -> tuple[int | None, str]:
+        """Like `run`, but does not wait for the command to end."""
+        return self.run(command + " &", seconds)
 
     def output(self):
         """Returns what the last command has printed so far."""
