@@ -41,6 +41,17 @@ struct StartTests {
         }
     }
 
+    @Test(.timeLimit(.minutes(1)))
+    func `an empty node that is to replace a member does not create a cluster`() async throws {
+        try await withFolder { folder in
+            let failure = try await refusal(0, folder: folder, seed: nil) { $0.replacedMember = "n1" }
+            #expect(failure?.description.contains("--replace n1 needs a running member") == true)
+            // Once the node is a member, the setting may stay.
+            #expect(try await refusal(0, folder: folder, seed: nil) == nil)
+            #expect(try await refusal(0, folder: folder, seed: nil) { $0.replacedMember = "n1" } == nil)
+        }
+    }
+
     @Test("A node with data but without an identity file neither creates nor joins a cluster", .timeLimit(.minutes(1)))
     func identityMissing() async throws {
         try await withFolder { folder in

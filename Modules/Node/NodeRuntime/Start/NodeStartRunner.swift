@@ -94,6 +94,12 @@ struct NodeStartRunner {
     // MARK: - Outcomes
 
     private func createCluster() throws(StartFailure) -> NodeHome {
+        // The first member often has no seed. In its place, an empty cluster would take its clients' writes.
+        if let member = configuration.replacedMember {
+            throw .configuration(
+                "--replace \(member) needs a running member of that cluster as --seed; to create a new cluster, omit --replace"
+            )
+        }
         let ring = try ringConfiguration(clusterID: UInt64.random(in: 1...UInt64.max))
         var record: Member = try newRecord(.up, ring)
         record.chooseBalancedTables()
