@@ -24,7 +24,7 @@ struct PlanReport {
             table.add(header: ["FROM", "TO", "PARTITIONS", "SIZE"])
             for move in plan.moves.sorted(by: { (name($0.from), name($0.to)) < (name($1.from), name($1.to)) }) {
                 table.add([
-                    name(move.from), name(move.to), Quantity.count(UInt64(clamping: move.partitions)),
+                    name(move.from), name(move.to), "\(move.partitions)",
                     Quantity.bytes(UInt64(clamping: move.bytes)),
                 ])
             }

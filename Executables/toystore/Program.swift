@@ -94,15 +94,14 @@ enum Program {
             return
         }
         let options = arguments.prefix { $0 != "--" }.map { $0.prefix { $0 != "=" } }
-        let ways = [
-            ("--table", "For items, use aws dynamodb at the HTTP port, or toystore export --table NAME -"),
-            (
-                "--atomic-db",
-                "For a database, use redis-cli at the atomic port, or toystore export --atomic-db NUMBER -"
-            ),
-        ]
-        for (option, way) in ways where options.contains(option[...]) {
-            throw CommandFailure(.usage, "\(verb) is for plain keys, and takes no \(option). \(way)")
+        if options.contains("--table") {
+            throw CommandFailure(
+                .usage,
+                "\(verb) takes no --table. For items, use aws dynamodb at the HTTP port, or toystore export --table NAME -"
+            )
+        }
+        if options.contains("--atomic-db"), verb != "keys" {
+            throw CommandFailure(.usage, "\(verb) takes no --atomic-db. Use redis-cli at the atomic port.")
         }
     }
 

@@ -104,7 +104,7 @@ struct TransferWatch {
     }
 
     static func text(ofPartitions partitions: Int, bytes: Double?) -> String {
-        let count = partitions == 1 ? "1 partition" : "\(Quantity.count(UInt64(clamping: partitions))) partitions"
+        let count = Wording.count(partitions, "partition")
         return count + (bytes.map { ", \(text(ofBytes: $0))" } ?? "")
     }
 

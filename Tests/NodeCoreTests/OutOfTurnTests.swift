@@ -11,11 +11,8 @@ import Testing
 @Suite struct OutOfTurnTests {
     private let key = ByteBuffer(string: "key")
 
-    /// Returns whether the key's second owner gives a put to its own store.
-    private func isCoordinated(lacking lacked: Capabilities = [], _ change: (inout PutRequest) -> Void = { _ in })
-        throws
-        -> Bool
-    {
+    /// Returns the shard of the key's second owner, and its ring.
+    private func secondOwner(lacking lacked: Capabilities = []) throws -> (RequestShard, HashRing) {
         let members = (1...3).map { (number: UInt64) in
             var member = Member(
                 id: NodeID(high: 0, low: number), name: "\(number)", host: "h", port: 7400, state: .up,
@@ -27,7 +24,16 @@ import Testing
         let own = ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: key)))[1]
         var configuration = ShardConfiguration()
         configuration.takesShortPaths = true
-        var shard = RequestShard(configuration: configuration, view: ClusterView(ring: ring, own: own, unreachable: []))
+        let view = ClusterView(ring: ring, own: own, unreachable: [])
+        return (RequestShard(configuration: configuration, view: view), ring)
+    }
+
+    /// Returns whether that owner gives a put to its own store.
+    private func isCoordinated(lacking lacked: Capabilities = [], _ change: (inout PutRequest) -> Void = { _ in })
+        throws
+        -> Bool
+    {
+        var shard = try secondOwner(lacking: lacked).0
         var put = PutRequest(key: key, content: .value(key, contentType: ""))
         change(&put)
         var effects = Effects<RequestEffect>()
@@ -55,21 +61,23 @@ import Testing
         #expect(answers == [true, true, true, false, false])
     }
 
-    /// Returns whether a key that was never written keeps its turn after some puts, at once and later.
-    private func isOrdered(after count: Int, collidingEvery period: Int) -> [Bool] {
-        var keys = OrderedKeys()
-        for number in 0..<count {
-            let token = Token(key: "key \(number)")
-            guard !keys.renew(token, at: .zero), number % period == 0 else { continue }
-            // Both other replicas report it.
-            for _ in 1...2 { keys.noteCollision(of: token, at: .zero) }
+    @Test func `a shard with many writes in progress leaves all puts to their first owners for a while`() throws {
+        var (shard, ring) = try secondOwner()
+        func firstOwner(of key: ByteBuffer) -> NodeID {
+            ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: key)))[0]
         }
-        return [.zero, OrderedKeys.duration].map { keys.renew(Token(key: key), at: Instant.zero.advanced(by: $0)) }
-    }
-
-    @Test func `all keys keep their turn for a while if puts often collide`() {
-        #expect(isOrdered(after: 1000, collidingEvery: 20) == [true, false])
-        #expect(isOrdered(after: 100, collidingEvery: 20) == [false, false])
-        #expect(isOrdered(after: 10_000, collidingEvery: 60) == [false, false])
+        var keys = (0..<1000).map { ByteBuffer(string: "key \($0)") }.filter {
+            firstOwner(of: $0) == firstOwner(of: key)
+        }
+        func put(at time: Duration) -> CallID? {
+            var effects = Effects<RequestEffect>()
+            let put = PutRequest(key: keys.removeLast(), content: .value(key, contentType: ""))
+            shard.handle(.request(.put(put), from: .client(1)), at: Instant.zero.advanced(by: time), into: &effects)
+            return effects.takeAll().compactMap { if case .store(let call, _) = $0 { call } else { nil } }.first
+        }
+        let calls = (0..<RequestShard.crowd + 1).compactMap { _ in put(at: .zero) }
+        #expect(calls.count == RequestShard.crowd)
+        for call in calls { shard.puts.remove(call.slot) }
+        #expect([OrderedKeys.duration / 2, OrderedKeys.duration].map { put(at: $0) != nil } == [false, true])
     }
 }

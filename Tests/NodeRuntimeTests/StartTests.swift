@@ -46,6 +46,10 @@ struct StartTests {
         try await withFolder { folder in
             let failure = try await refusal(0, folder: folder, seed: nil) { $0.replacedMember = "n1" }
             #expect(failure?.description.contains("--replace n1 needs a running member") == true)
+            let inMemory = try await refusal(1, folder: folder, seed: nil) {
+                ($0.engine, $0.name, $0.replacedMember) = (.memory, "n1", "n1")
+            }
+            #expect(inMemory == nil)
             // Once the node is a member, the setting may stay.
             #expect(try await refusal(0, folder: folder, seed: nil) == nil)
             #expect(try await refusal(0, folder: folder, seed: nil) { $0.replacedMember = "n1" } == nil)

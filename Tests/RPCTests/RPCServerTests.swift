@@ -4,11 +4,15 @@ import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct RPCServerTests {
     private struct Unwanted: Error {}
+    private struct Long: Error, CustomStringConvertible {
+        let description = "the beginning" + String(repeating: ".", count: 5000)
+    }
 
     @Test func `a call gets its reply or the reason, and the connection goes on`() async throws {
         let server = try await RPCServer(port: 0) { request in
             switch String(buffer: request) {
             case "throw": throw Unwanted()
+            case "long": throw Long()
             case "large": ByteBuffer(repeating: 0, count: 80 << 20)
             case "queued": ByteBuffer(repeating: 0, count: 40 << 20)
             default: request
@@ -16,7 +20,8 @@ import Testing
         }
         let client = try await RPCClientConnection.connect(to: server.endpoint)
         for (request, reason) in [
-            ("throw", "Unwanted()"), ("large", "the reply is over"), ("queued", "the reply is over"),
+            ("throw", "Unwanted()"), ("long", "the beginning"), ("large", "the reply is over"),
+            ("queued", "the reply is over"),
         ] {
             let refusal = await #expect(throws: RPCRefusal.self) {
                 try await client.call(ByteBuffer(string: request), timeout: .seconds(50))

@@ -1,3 +1,4 @@
+import Hashing
 import Ring
 import Testing
 
@@ -24,5 +25,11 @@ import Testing
             keys.prefix(8).map { ring.owners(of: $0).joined() } == [
                 "acd", "acb", "dbc", "ecb", "cde", "edb", "dec", "cda",
             ])
+    }
+
+    @Test func `a ring of names places a key by its own hash function`() throws {
+        let ring = HashRing(names: ["a", "b", "c", "d"], configuration: try #require(RingConfiguration(hash: .md5)))
+        let standard = HashRing(names: ["a", "b", "c", "d"])
+        #expect(keys.contains { ring.owners(of: $0) != standard.owners(of: $0) })
     }
 }

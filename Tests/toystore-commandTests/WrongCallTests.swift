@@ -21,8 +21,9 @@ import Testing
         (["statuss"], "Did you mean status?"),
         (["rep"], "Did you mean replace or repair or reap?"),
         (["serve"], "toystore-node"),
-        (["get", "k", "--table", "users"], "get is for plain keys, and takes no --table. For items, use aws dynamodb"),
-        (["keys", "--atomic-db=1"], "use redis-cli at the atomic port"),
+        (["get", "k", "--table", "users"], "get takes no --table. For items, use aws dynamodb"),
+        (["put", "k", "v", "--atomic-db=1"], "Use redis-cli at the atomic port"),
+        (["keys", "--atomic-db", "16"], "give 0 to 15"),
         (["export", "/"], "is a directory"),
         (["export", "/dev/full", "--resume"], "--resume needs a file"),
         (["export", "-", "--table", "one", "--table=two"], "--table takes one value, but has “one” and “two”"),
@@ -80,6 +81,7 @@ import Testing
         try await StoringNode.run { node in
             #expect(await node.toystore("put", "k", "--", "-5").status == .success)
             #expect(await node.toystore("get", "k").text == "-5")
+            #expect(await node.toystore("put", "k", "--", "--table").status == .success)
         }
     }
 

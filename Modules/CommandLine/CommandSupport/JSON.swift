@@ -4,6 +4,7 @@ import StateMachines
 
 /// The answers that a node gives in JSON.
 package enum NodeJSON {
+    /// Decodes one. A failure advises to check the releases.
     package static func decode<Value: Decodable>(_ type: Value.Type, from json: ByteBuffer) throws(CommandFailure)
         -> Value
     {

@@ -96,12 +96,12 @@ package struct ImportReport: Encodable {
     package var unchanged = 0
     package var expired = 0
     var withoutValue = 0
+    /// The fields that mean nothing to an import, with the number of lines that have each. Absent if there are none.
+    package var ignoredFields: [String: Int]?
 
     package init(imported: Int = 0, withSiblings: Int = 0, unchanged: Int = 0, expired: Int = 0) {
         (self.imported, self.withSiblings, self.unchanged, self.expired) = (imported, withSiblings, unchanged, expired)
     }
-    /// The fields that mean nothing to an import, with the number of lines that have each. Absent if there are none.
-    package var ignoredFields: [String: Int]?
 
     mutating func count(_ outcome: ImportedKey.Outcome) {
         switch outcome {

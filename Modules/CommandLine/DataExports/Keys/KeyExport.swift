@@ -31,6 +31,7 @@ package struct KeyExport: Sendable {
         self.options = options
     }
 
+    /// Writes the export, or with `resuming` its rest.
     package func write(to file: String, _ kind: ExportTarget.Kind, resuming: Bool, on console: Console)
         async throws(CommandFailure) -> Outcome
     {

@@ -18,6 +18,9 @@ import StateMachines
 extension RequestShard {
     /// The time beyond its round trip before which the first owner is not asked, in nanoseconds.
     private static let slowness: Int64 = 5_000_000
+    /// The writes in progress from which all puts keep their turn for a while. Forwards then share their system calls,
+    /// and save more than they cost: a replica has to read its copy before each write of a key that it has coordinated.
+    static let crowd: Int = 64
 
     /// Returns whether this node coordinates a write of its client in place of the owner at `first`.
     mutating func goesOutOfTurn(
@@ -32,6 +35,7 @@ extension RequestShard {
         // Only a majority is sure to report the writes that this node has missed.
         let owners: Int = plan.map.owners.count
         guard 2 * (put.options.write ?? configuration.write).resolved(owners: owners) > owners else { return false }
+        if puts.count + forwards.count >= Self.crowd { orderedKeys.insertAll(at: now) }
         return !orderedKeys.renew(token, at: now)
     }
 

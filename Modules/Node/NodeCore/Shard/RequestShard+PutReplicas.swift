@@ -32,7 +32,7 @@ extension RequestShard {
             applyPutStep(step, of: call.slot, at: now, into: &effects)
         case .storedButUnseen(let unseen):
             if let put = puts.read(call.slot, { $0.put }), put.isOutOfTurn, !PlantedBug.hotKeyIsNotNoticed.isPlanted {
-                orderedKeys.noteCollision(of: put.token, at: now)
+                orderedKeys.insert(put.token, at: now)
             }
             let step = puts.change(call.slot) { work in
                 work.reports.note(unseen)

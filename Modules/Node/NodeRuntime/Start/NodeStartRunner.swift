@@ -94,8 +94,9 @@ struct NodeStartRunner {
     // MARK: - Outcomes
 
     private func createCluster() throws(StartFailure) -> NodeHome {
-        // The first member often has no seed. In its place, an empty cluster would take its clients' writes.
-        if let member = configuration.replacedMember {
+        // The first member often has no seed. A cluster that its replacement created would take the clients' writes.
+        // But a node that keeps its data in memory needs the setting at every start, also at the first.
+        if let member = configuration.replacedMember, configuration.engine != .memory || member != name {
             throw .configuration(
                 "--replace \(member) needs a running member of that cluster as --seed; to create a new cluster, omit --replace"
             )
