@@ -80,8 +80,11 @@ import WireFormat
             }
         }
         try await awaitWaiters([])
-        let pops = [1, 2].map { number in Task { try await ask(pop(in: 0), in: 0, call: number, over: workers) } }
-        try await awaitWaiters([.bulk(ByteBuffer(string: "jobs")), .integer(2)])
+        var pops: [Task<GroupAnswer.Kind, any Error>] = []
+        for count in 1...2 {
+            pops.append(Task { try await ask(pop(in: 0), in: 0, call: UInt64(count), over: workers) })
+            try await awaitWaiters([.bulk(ByteBuffer(string: "jobs")), .integer(count)])
+        }
         await workers.close()
         try await awaitWaiters([])
         for pop in pops { _ = await pop.result }

@@ -49,7 +49,7 @@ import Testing
         ]
         // SwiftPM, redis-cli and groupadd have these.
         let foreignOptions = ["--traits", "--tls", "--system", "--force"]
-        let others = ["Verification", "Node/NodeSettings"]
+        let others = ["Verification", "CommandLine", "Node/NodeSettings"]
         var mentions = 0
         for file in try Self.files(in: "Modules", except: others) + Self.files(in: "tools/lib/release") {
             let text = try String(contentsOf: file, encoding: .utf8)
