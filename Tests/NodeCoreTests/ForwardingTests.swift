@@ -286,6 +286,19 @@ import Testing
         #expect(!effects.isEmpty && response(in: effects) == nil, "another node takes over")
     }
 
+    @Test func `a lease that counts from an old reading of the clock is longer by its age`() throws {
+        var sender = try Sender.make()
+        var leases: [Int64?] = []
+        for case .send(_, _, let call) in try sender.reportTime(sender.submit()) {
+            var effects = Effects<RequestEffect>()
+            for age in [10, 500] {
+                sender.shard.send(call.slot, at: sender.now.advanced(by: .milliseconds(age)), into: &effects)
+            }
+            for case .send(.coordinate(_, _, let lease), _, _) in effects.takeAll() { leases.append(lease?.duration) }
+        }
+        #expect(leases == [600_000_000, 1_100_000_000])
+    }
+
     @Test func `if only a question for the time cannot be sent, no other node coordinates the write`() throws {
         var sender = try Sender.make()
         _ = try sender.reportTime(sender.submit())

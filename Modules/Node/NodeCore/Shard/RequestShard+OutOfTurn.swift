@@ -35,7 +35,10 @@ extension RequestShard {
         // Only a majority is sure to report the writes that this node has missed.
         let owners: Int = plan.map.owners.count
         guard 2 * (put.options.write ?? configuration.write).resolved(owners: owners) > owners else { return false }
-        if puts.count + forwards.count >= Self.crowd { orderedKeys.insertAll(at: now) }
+        // Between distant replicas, writes pile up while they wait for the network, and a forward doubles that wait.
+        if puts.count + forwards.count >= Self.crowd, plan.roundTrip(to: [first]) == 0 {
+            orderedKeys.insertAll(at: now)
+        }
         return !orderedKeys.renew(token, at: now)
     }
 
