@@ -104,6 +104,24 @@ import WireFormat
         #expect(outcomes == [.queued, .queued, .tooLarge(limit: 4000), .busy])
     }
 
+    @Test(arguments: [FrameKind.backup, .apply])
+    func `a frame of a restore may exceed the usual limit and the queue, but only one at a time`(kind: FrameKind) throws
+    {
+        var configuration = RPCConfiguration()
+        configuration.nodeFrameLengthLimit = 1000
+        configuration.outboundByteLimit = 1000
+        let end = try Embedded.opened(configuration)
+        try end.channel.writeInbound(frameBytes(kind, 1) { $0.writeRepeatingByte(1, count: 5000) })
+        let isReceived: Bool = end.recorder.events.contains(.received(1, String(repeating: "\u{1}", count: 5000)))
+        #expect(isReceived)
+        let outcomes = [5000, 5000].map {
+            end.connection.send(kind: kind, requestID: 1, payload: ByteBuffer(repeating: 1, count: $0))
+        }
+        #expect(outcomes == [.queued, .busy])
+        try end.channel.writeInbound(frameBytes(.group, 2) { $0.writeRepeatingByte(1, count: 5000) })
+        #expect(end.connection.closeReason == .malformed(.tooLarge("frame length", limit: 4000)))
+    }
+
     @Test func `the frame limit for clients is lower than for nodes, at both ends`() throws {
         var configuration = RPCConfiguration()
         configuration.frameLengthLimit = 1000

@@ -8,4 +8,7 @@ extension FrameKind {
     package static let apply: FrameKind = FrameKind(rawValue: 36)
     /// A `ReaderRequest` of a backup or an export, or its `ReaderAnswer`.
     package static let snapshot: FrameKind = FrameKind(rawValue: 37)
+
+    /// Whether a restore or a follower sends plain keys in requests of this kind.
+    package var carriesRestores: Bool { self == .backup || self == .apply }
 }

@@ -42,8 +42,17 @@ public struct RPCConfiguration: Sendable {
     /// The longest delay before reconnecting to a lost peer: 5 s.
     public var backoffLimit: Duration = .seconds(5)
 
-    /// Returns the limit for the frames of groups, which have whole commands and replies of the atomic Redis port.
-    static func groupFrameLimit(for usual: Int) -> Int { 4 * min(usual, .max / 4) }
+    /// Returns the limit for the frames of a kind. Those of groups have whole commands and replies of the atomic Redis
+    /// port, and those of restores have whole objects.
+    static func frameLimit(of kind: FrameKind, usual: Int) -> Int {
+        if kind == .group { return 4 * min(usual, .max / 4) }
+        return kind.carriesRestores ? max(usual, FrameHeader.restoreLengthLimit) : usual
+    }
+
+    /// Returns the highest limit of any kind.
+    static func highestFrameLimit(usual: Int) -> Int {
+        max(frameLimit(of: .group, usual: usual), frameLimit(of: .backup, usual: usual))
+    }
 
     /// Creates a configuration with the defaults.
     public init() {}

@@ -91,7 +91,7 @@ extension RPCConnection {
         phase = .open
         receivedLengthLimit =
             remote.role == .client ? configuration.frameLengthLimit : configuration.nodeFrameLengthLimit
-        decoder.lengthLimit = RPCConfiguration.groupFrameLimit(for: receivedLengthLimit)
+        decoder.lengthLimit = RPCConfiguration.highestFrameLimit(usual: receivedLengthLimit)
         scheduleTick()
         observer?(.opened(remote, isInbound: isInbound))
     }
@@ -122,7 +122,8 @@ extension RPCConnection {
             return
         }
         // While the input is held, or a long frame arrives, the remote end's pings get no answers.
-        let delaysPings = isInputHeld || decoder.incomplete?.header.kind == .group
+        let arriving: FrameKind? = decoder.incomplete?.header.kind
+        let delaysPings = isInputHeld || arriving == .group || arriving?.carriesRestores == true
         if silentIntervals > 0 || delaysPings, outbound.byteCount < configuration.outboundByteLimit {
             pingID &+= 1
             outbound.append(FrameHeader(kind: .ping, requestID: pingID), payload: ByteBuffer(), copyFreeSize: .max)

@@ -82,10 +82,11 @@ extension RPCConnection {
         }
     }
 
-    /// Throws if a frame has a length that the decoder allows only for the sake of groups.
+    /// Throws if a frame has a length that the decoder allows only for the sake of other kinds.
     private func check(length: Int, of kind: FrameKind) throws(DecodingFailure) {
-        guard length > receivedLengthLimit, kind != .group else { return }
-        throw .tooLarge("frame length", limit: receivedLengthLimit)
+        guard length > receivedLengthLimit else { return }
+        let limit: Int = RPCConfiguration.frameLimit(of: kind, usual: receivedLengthLimit)
+        if length > limit { throw .tooLarge("frame length", limit: limit) }
     }
 
     /// Closes the connection and returns `true` if its first bytes are HTTP or an error of Redis, because one end uses

@@ -174,7 +174,7 @@ public final class RPCConnection {
     }
 
     private func lengthLimit(of kind: FrameKind) -> Int {
-        kind == .group ? RPCConfiguration.groupFrameLimit(for: sentLengthLimit) : sentLengthLimit
+        RPCConfiguration.frameLimit(of: kind, usual: sentLengthLimit)
     }
 
     private func rejection(of kind: FrameKind, byteCount: Int) -> SendOutcome? {
@@ -189,8 +189,8 @@ public final class RPCConnection {
             place?.waits(outbound.byteCount + byteCount)
             guard place?.hasRoom != false else { return .busy }
         }
-        // One large frame must not make those of all other groups fail.
-        let extra = kind == .group ? lengthLimit(of: kind) : 0
+        // One large frame must not make those of all other groups fail. That of a restore can exceed the whole queue.
+        let extra = kind == .group ? lengthLimit(of: kind) : kind.carriesRestores ? byteCount : 0
         return outbound.byteCount + byteCount - extra <= limit ? nil : .busy
     }
 

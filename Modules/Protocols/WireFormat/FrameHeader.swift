@@ -86,4 +86,7 @@ public struct FrameHeader: Hashable, Sendable {
     /// Each coordinator limits the objects that clients write to 8 MiB. Merging those of several coordinators can give
     /// larger ones, which still have to fit, as does a full handoff batch (64 MiB) with the rest of its message.
     public static let nodeLengthLimit = 72 << 20
+    /// The largest length of a request of a restore or a follower: 272 MiB. That is the largest record of a store, with
+    /// the other keys of its batch.
+    package static let restoreLengthLimit: Int = 272 << 20
 }
