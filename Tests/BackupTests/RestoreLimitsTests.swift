@@ -17,6 +17,7 @@ import Testing
     /// Returns an entry whose siblings one writer has added.
     private func entry(_ key: String, siblings: Int = 1, bytes: Int = 1, writer: UInt64 = 1) -> TransferEntry {
         var object = Object()
+        // The siblings share these bytes.
         let content = Sibling.Content.value(ByteBuffer(repeating: 0, count: bytes), contentType: "")
         for _ in 0..<siblings {
             object.write(
@@ -26,25 +27,67 @@ import Testing
         return TransferEntry(key: ByteBuffer(string: key), object: object)
     }
 
-    private func response(to entries: [TransferEntry], for space: Space = .objects, valueBytes: Int) -> BackupResponse {
-        let store = cluster.members[0].store
-        return RestoreLimits(valueBytes: valueBytes).screen(entries, for: space, of: store.reader, in: store.tokenSpace)
-            .response
+    /// Returns an entry with one sibling, whose context has this many actors.
+    private func entry(_ key: String, actors: UInt64, writer: UInt64 = 1) -> TransferEntry {
+        var entry: TransferEntry = entry(key, siblings: 0)
+        let dots: [Dot] = (1..<actors).map {
+            Dot(actor: ActorID(node: NodeID(high: writer, low: $0), epoch: 1), counter: 1)
+        }
+        entry.object.write(
+            .tombstone, timestamp: HybridTimestamp(rawValue: 1), seeing: .seen(CausalContext(VersionVector(dots))),
+            as: ActorID(node: NodeID(high: 9, low: writer), epoch: 1))
+        return entry
     }
 
-    @Test func `a member rejects each entry that exceeds a limit, and the second one for a key`() {
-        var crowded = entry("context")
-        let dots = (1...4096).map { Dot(actor: ActorID(node: NodeID(high: 8, low: $0), epoch: 1), counter: 1) }
-        crowded.object.write(
-            .tombstone, timestamp: HybridTimestamp(rawValue: 1), seeing: .seen(CausalContext(dots)),
-            as: ActorID(node: NodeID(high: 9, low: 1), epoch: 1))
-        let entries = [
-            entry("a", bytes: 1 << 20), entry("b", bytes: (1 << 20) + 1), entry("c", siblings: 400),
-            entry("d", siblings: 401), entry("e", siblings: 14, bytes: 1 << 20),
-            entry("f", siblings: 15, bytes: 1 << 20),
-            crowded, entry("a", writer: 2),
+    private func response(
+        to entries: [TransferEntry], for space: Space = .objects, under limits: RestoreLimits = .ofStore
+    )
+        -> BackupResponse
+    {
+        let store = cluster.members[0].store
+        return limits.screen(entries, for: space, of: store.reader, in: store.tokenSpace).response
+    }
+
+    private func store(_ entry: TransferEntry, in space: Space = .objects) throws {
+        let operation: BackupRequest.Operation =
+            space == .objects ? .merge([entry], readUnder: nil) : .quarantine([entry])
+        _ = try cluster.members[0].serve(BackupRequest(operation, to: .zero), in: cluster.description.makeRing())
+    }
+
+    /// Returns a session for a cluster whose first member announces some capabilities, and the others all.
+    private func session(firstMemberHas capabilities: Capabilities) -> RestoreSession {
+        var description: ClusterDescription = cluster.description
+        description.membership = Membership(
+            description.membership.records.map { record in
+                var member: Member = record
+                member.softwareVersion = (member.name == "n1" ? capabilities : .own).announcement(by: "0.7.0")
+                return member
+            })
+        return RestoreSession(ofNewWritesTo: description, timeout: .seconds(1))
+    }
+
+    @Test(arguments: [Space.objects, .quarantine])
+    func `a member takes what the sides of a partition can write together`(space: Space) {
+        let entries: [TransferEntry] = [
+            entry("value", bytes: 7 << 20), entry("sum", siblings: 3, bytes: 6 << 20), entry("count", siblings: 2000),
+            entry("context", actors: 20_000), entry("beyond transfers", siblings: 36, bytes: 7 << 20),
         ]
-        #expect(response(to: entries, valueBytes: 1 << 20) == .overLimit([1, 3, 5, 6, 7]))
+        #expect(response(to: entries, for: space) == .done)
+    }
+
+    @Test func `a member rejects what its store cannot hold, and the second entry for a key`() {
+        let entries: [TransferEntry] = [
+            entry("a"), entry("b", siblings: 37, bytes: 7 << 20), entry("c", actors: 65_536),
+            entry("d", actors: 65_537),
+            entry("a", writer: 2),
+        ]
+        #expect(response(to: entries) == .overLimit([1, 3, 4]))
+    }
+
+    @Test func `limits with a size for values reject a larger one, unless the store has it`() throws {
+        try store(entry("stored", bytes: 5))
+        let entries: [TransferEntry] = [entry("a", bytes: 4), entry("b", bytes: 5), entry("stored", bytes: 5)]
+        #expect(response(to: entries, under: RestoreLimits(valueBytes: 4)) == .overLimit([1]))
     }
 
     @Test(arguments: [0, 4097])
@@ -55,19 +98,36 @@ import Testing
     }
 
     @Test(arguments: [Space.objects, .quarantine])
-    func `several requests cannot add up to more siblings than the limit`(space: Space) throws {
-        let stored = [entry("key", siblings: 399)]
-        let operation: BackupRequest.Operation =
-            space == .objects ? .merge(stored, readUnder: nil) : .quarantine(stored)
-        _ = try cluster.members[0].serve(BackupRequest(operation, to: .zero), in: cluster.description.makeRing())
-        #expect(response(to: [entry("key", writer: 2)], for: space, valueBytes: 1) == .done)
-        #expect(response(to: [entry("key", siblings: 2, writer: 2)], for: space, valueBytes: 1) == .overLimit([0]))
+    func `several requests cannot add up to an object that no transfer carries`(space: Space) throws {
+        try store(entry("key", bytes: 2 << 20), in: space)
+        #expect(response(to: [entry("key", siblings: 60, bytes: 1 << 20, writer: 2)], for: space) == .done)
+        #expect(response(to: [entry("key", siblings: 62, bytes: 1 << 20, writer: 2)], for: space) == .overLimit([0]))
+        #expect(response(to: [entry("key", siblings: 64, bytes: 1 << 20, writer: 2)], for: space) == .done)
     }
 
-    @Test func `an object that is beyond the limits can be restored over itself`() throws {
-        let large = [entry("key", siblings: 401, bytes: 2)]
-        _ = try cluster.restore(large, .merge(readUnder: nil))
-        #expect(response(to: large, valueBytes: 1) == .done)
+    @Test func `several requests cannot add up to an object that the store cannot read`() throws {
+        try store(entry("key", actors: 1000))
+        #expect(response(to: [entry("key", actors: 64_536, writer: 2)]) == .done)
+        #expect(response(to: [entry("key", actors: 64_537, writer: 2)]) == .overLimit([0]))
+    }
+
+    @Test func `a request with a key beyond the size of a transfer is decoded`() throws {
+        let request: BackupRequest = BackupRequest(.quarantine([entry("key", siblings: 10, bytes: 7 << 20)]), to: .zero)
+        var bytes: ByteBuffer = ByteBuffer()
+        request.encode(into: &bytes)
+        let isSame: Bool = try BackupRequest(decoding: &bytes) == request
+        #expect(isSame)
+    }
+
+    @Test func `a large key is sent only if all members take it, and the others are named`() {
+        let large: [TransferEntry] = [entry("large", siblings: 3, bytes: 6 << 20)]
+        var current: RestoreSession = session(firstMemberHas: .own)
+        let isAsked: Bool = if case .ask(let requests) = current.restore(large) { requests.count == 3 } else { false }
+        #expect(isAsked && current.refusalOfLargeKeys == nil)
+        var mixed: RestoreSession = session(firstMemberHas: Capabilities.own.subtracting(.largeRestores))
+        let isDone: Bool = mixed.restore(large) == .done
+        #expect(isDone && mixed.tally.tooLarge.map(\.text) == ["large"])
+        #expect(mixed.refusalOfLargeKeys?.hasPrefix("n1 runs a release") == true)
     }
 
     @Test func `a key that does not fit into a request is named, and the others are restored`() throws {

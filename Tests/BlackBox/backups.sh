@@ -111,11 +111,10 @@ kill_now "$pid"
 new_port
 start small --port "$port" --engine memory --max-value-size 1KiB
 says small '^ready ' 60
-exits 1 'left out for their size: .* and 57 more' restore "$backup" --node "127.0.0.1:$port"
-exits 1 '' get a9 --node "127.0.0.1:$port"
-exits 0 '^small$' get b9 --node "127.0.0.1:$port"
+exits 0 'merged at the owners' restore "$backup" --node "127.0.0.1:$port"
+contents "$port" | cmp -s - "$folder/expected" || fail "a node with a lower limit has other data" "$folder/out"
 kill_now "$pid"
-echo "a restore does not exceed the limits of a node"
+echo "a restore brings values that are larger than clients may write"
 
 new_port
 start used --port "$port" --engine memory

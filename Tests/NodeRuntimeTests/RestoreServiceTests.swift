@@ -19,7 +19,7 @@ import Testing
         return TransferEntry(key: ByteBuffer(string: key), object: object)
     }
 
-    @Test func `a node stores only the entries of a restore that are within its limits`() async throws {
+    @Test func `a node stores the entries of a restore that are larger than its clients may write`() async throws {
         let cluster = try await LocalCluster(1) { $0.valueByteLimit = 4 }
         let node = cluster.nodes[0]
         let service = node.server
@@ -29,11 +29,11 @@ import Testing
             let response: BackupResponse = await withCheckedContinuation { done in
                 service.backups.serve(BackupRequest(operation, to: own)) { done.resume(returning: $0) }
             }
-            #expect(response == .overLimit([0]))
+            #expect(response == .done)
         }
-        #expect(await node.get("large") == nil)
+        #expect(await node.get("large") == ["12345"])
         #expect(await node.get("small") == ["1234"])
-        #expect(service.control.storage.reader.quarantinedCount == 1)
+        #expect(service.control.storage.reader.quarantinedCount == 2)
         await cluster.stop()
     }
 

@@ -13,7 +13,7 @@ package enum FollowFailure: Error, Equatable, Sendable, CustomStringConvertible 
         ArchiveFailure(.foreign, "the cluster is the standby of another archive than the one at this place"))
 
     static let valueTooLarge: FollowFailure = .refusal(
-        "a value is too large for the standby: give its nodes the primary's --max-value-size")
+        "a key is too large for the standby: upgrade its nodes, or give them the primary's --max-value-size")
     static let archiveIsBehind: FollowFailure = .archive(
         ArchiveFailure(
             .absent,

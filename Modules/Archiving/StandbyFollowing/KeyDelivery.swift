@@ -20,7 +20,7 @@ final class KeyDelivery {
         if let resting { return advance(resting, then: next) { $0.restore(entries) } }
         link.describe { [self] result in
             guard let cluster = result.value(else: next) else { return }
-            resting = RestoreSession(intoStandby: cluster, timeout: link.limits.requests.patience)
+            resting = RestoreSession(ofNewWritesTo: cluster, timeout: link.limits.requests.patience)
             store(entries, then: next)
         }
     }

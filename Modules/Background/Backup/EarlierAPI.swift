@@ -59,7 +59,8 @@ extension RestoreMode {
 
 extension RestoreBatch {
     /// Creates a batch. `keeper` is the member whose quarantine is used. Values that have expired by `time`, in
-    /// milliseconds since 1970, do not go there.
+    /// milliseconds since 1970, do not go there. It leaves out keys above 15 MiB, which a member of release 0.7 or
+    /// earlier does not take.
     public init(_ entries: [TransferEntry], mode: RestoreMode, keeper: NodeID, time: UInt64) {
         let course: RestoreCourse =
             switch mode {
@@ -67,7 +68,8 @@ extension RestoreBatch {
             case .merge(nil): .mergeRegardlessOfReaping
             case .quarantine: .quarantine
             }
-        self.init(entries, on: course, quarantineMember: keeper, time: time)
+        self.init(
+            entries, on: course, quarantineMember: keeper, time: time, entryBytes: RestoreLimits.earlierEntryBytes)
     }
 
     /// The mode, which changes to ``RestoreMode/quarantine`` if the backup has become too old.

@@ -53,7 +53,7 @@ extension CausalContext {
     }
 
     /// The number of actors in the vector or the cloud.
-    var actorCount: Int {
+    package var actorCount: Int {
         var count = vector.count
         var previous: ActorID?
         for dot in cloud where dot.actor != previous {

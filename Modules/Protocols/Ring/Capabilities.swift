@@ -86,6 +86,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let choiceOfBalancedTables: Self = Self(rawValue: 1 << 34)
     /// Puts far members last, and is a replica of puts that the receiving owner coordinates.
     package static let shortestWays: Self = Self(rawValue: 1 << 35)
+    /// Takes any object that a store can hold from a restore or a follower, whatever the limits of its clients are.
+    package static let largeRestores: Self = Self(rawValue: 1 << 39)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -98,7 +100,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .shortestWays,
+        .triggerHealth, .balancedTables, .shortestWays, .largeRestores,
     ]
 }
 

@@ -72,7 +72,7 @@ package enum ApplyRequest: Equatable, Sendable {
     case claim(archive: UInt64, RestoreClaim?)
     /// Answered by `role`, with the one that this node has on its disk.
     case readRole
-    /// Answered by `limit`, with the size of the largest plain value that this node takes.
+    /// Answered by `limit`, with the size of the largest plain value that a follower may merge.
     case readValueLimit
     /// Answered by `names`, with the words for some data that the cluster has. There are none if it is empty.
     case findData

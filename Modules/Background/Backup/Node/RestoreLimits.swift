@@ -8,19 +8,24 @@ import WireFormat
 
 /// The limits on what a restore may store under one key.
 ///
-/// Copies from peers are exempt from the limits of writes, but any client can send a restore. The limits apply to the
-/// result of the merge, so that many small requests cannot add up. As with writes, an object that is beyond a limit
-/// already may change, but not grow.
+/// The limits of writes do not apply: each side of a partition accepts writes up to them, and replicas merge the
+/// results. So a member takes any object that a store can hold. It only rejects a merge that the store could not read
+/// again, or that makes one object that is too large for a transfer out of two that are not.
 public struct RestoreLimits: Sendable {
-    /// The maximum size of a key with its object, in bytes. It leaves room in a frame for the rest of a request.
-    static let entryBytes = FrameHeader.defaultLengthLimit - (1 << 20)
-    /// The maximum number of siblings. Each coordinator checks only its own copy, so a genuine object can have more
-    /// than one of them allows.
-    static let siblings = 4 * SiblingLimits().siblings
+    /// The limits of a member, which do not depend on its settings.
+    package static let ofStore: RestoreLimits = RestoreLimits(valueBytes: CausalityLimits().valueBytes)
 
-    private let valueBytes: Int
+    /// The maximum size of a key with its object, in bytes. A record has the object after a varint.
+    static let entryBytes: Int = WriteBatch.valueByteLimit - ByteBuffer.varintByteLimit
+    /// The same for a member without the capability `largeRestores`, which closes the connection at a longer frame.
+    static let earlierEntryBytes: Int = FrameHeader.defaultLengthLimit - (1 << 20)
+    /// The size in bytes to which merges may add up. It leaves room in a transfer for the other keys of a batch.
+    static let sumBytes: Int = TransferEntry.batchByteLimit - (1 << 20)
 
-    /// Creates the limits of a node whose clients may write values of this size in bytes.
+    /// The maximum size of a value that the store does not have yet, in bytes.
+    package let valueBytes: Int
+
+    /// Creates limits that also reject new values above this size in bytes.
     public init(valueBytes: Int) {
         self.valueBytes = valueBytes
     }
@@ -48,9 +53,11 @@ public struct RestoreLimits: Sendable {
         guard !ClosedKeys.contains(entry.key) else { return false }
         var merged = stored
         merged.merge(entry.object)
-        guard merged.siblings.count <= max(Self.siblings, stored.siblings.count),
-            merged.context.entryCount <= max(SiblingLimits().contextEntries, stored.context.entryCount),
-            merged.encodedByteLimit <= max(Self.entryBytes - entry.key.readableBytes, stored.encodedByteLimit)
+        let readable: CausalityLimits = CausalityLimits()
+        let isBeyondSum: Bool = max(stored.encodedByteLimit, entry.object.encodedByteLimit) > Self.sumBytes
+        guard merged.siblings.count <= readable.siblings, merged.context.actorCount <= readable.actors,
+            merged.context.cloud.count <= readable.cloud,
+            merged.encodedByteLimit <= (isBeyondSum ? Self.entryBytes : Self.sumBytes)
         else { return false }
         return merged.siblings.allSatisfy { sibling in
             guard case .value(let bytes, _) = sibling.content else { return true }

@@ -80,14 +80,15 @@ public struct RestoreBatch: Sendable {
     public private(set) var tally = Tally()
 
     /// Creates a batch. Values that have expired by `time`, in milliseconds since 1970, do not go to the quarantine.
-    init(_ entries: [TransferEntry], on course: RestoreCourse, quarantineMember: NodeID, time: UInt64) {
+    /// Entries above `entryBytes` are not sent.
+    init(_ entries: [TransferEntry], on course: RestoreCourse, quarantineMember: NodeID, time: UInt64, entryBytes: Int)
+    {
         self.entries = []
         phase = Phase(firstOf: course)
         self.quarantineMember = quarantineMember
         self.time = time
         for entry in entries {
-            // An object that several coordinators have added to can be larger than any that a client writes.
-            let fits = [entry].storedByteCount <= RestoreLimits.entryBytes
+            let fits = [entry].storedByteCount <= entryBytes
             if fits { self.entries.append(entry) } else { tally.tooLarge.append(entry.copiedKey) }
         }
     }

@@ -69,14 +69,18 @@ package struct RestoreSession: Sendable {
         ring = cluster.makeRing()
     }
 
-    /// Creates a session for a standby, whose members give each merge its generation themselves.
-    package init(intoStandby cluster: ClusterDescription, timeout: Duration) {
+    /// Creates a session for copies with new dots, to which the members give their own generation: those of a
+    /// follower, or those that stand for writes.
+    package init(ofNewWritesTo cluster: ClusterDescription, timeout: Duration) {
         self.cluster = cluster
         course = .mergeRegardlessOfReaping
         self.timeout = timeout
         quarantineMember = cluster.reporter
         ring = cluster.makeRing()
     }
+
+    /// A sentence that names the members which still apply the limits of writes to a restore; `nil` if none does.
+    package var refusalOfLargeKeys: String? { Capabilities.largeRestores.refusal(by: ring.members) }
 
     /// Begins to add keys to the ``comparison``, which writes nothing.
     package mutating func compare(_ entries: [TransferEntry]) -> Step {
@@ -87,7 +91,8 @@ package struct RestoreSession: Sendable {
     /// Begins to restore keys.
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
         let batch: RestoreBatch = RestoreBatch(
-            entries, on: course, quarantineMember: quarantineMember, time: cluster.time)
+            entries, on: course, quarantineMember: quarantineMember, time: cluster.time,
+            entryBytes: refusalOfLargeKeys == nil ? RestoreLimits.entryBytes : RestoreLimits.earlierEntryBytes)
         (work, attempt) = (.restoring(batch), .first)
         return nextStep()
     }

@@ -24,6 +24,8 @@ package struct RestoreReport: Encodable {
     var tooLarge: [String]?
     /// The keys that too few of their owners have stored, for their size. Absent if there are none.
     var belowQuorum: [String]?
+    /// A sentence that names the members to upgrade for these keys. Absent if there are none.
+    var outdatedMembers: String?
     /// The keys that another cluster had written or deleted itself, so that they have both histories now.
     var conflicts: Int?
     /// The numbers of ``BackupReader``. Absent if they are 0.
@@ -72,6 +74,7 @@ package struct RestoreReport: Encodable {
         let leftOut = run.tally.tooLarge.filter { !stored.contains($0) }
         if !leftOut.isEmpty { tooLarge = leftOut.map { Key(bytes: $0).quoted } }
         if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
+        if !run.tally.tooLarge.isEmpty { outdatedMembers = run.refusalOfLargeKeys }
         conflicts = run.comparison.conflictCount
         guard run.tally.quarantined > 0 else { return }
         quarantinedAt = run.cluster.name(of: run.quarantineMember)
@@ -84,6 +87,11 @@ package struct RestoreReport: Encodable {
             databases: omittedAtomicDatabases, tables: omittedTables, beside: (atomicDatabases ?? []) + (tables ?? []))
     }
 
+    private var sizeAdvice: String {
+        outdatedMembers.map { "A restore can exceed the limits of writes, but \($0), and restore again." }
+            ?? "They are too large together with the values that they have now: --as-writes with --replace replaces those."
+    }
+
     /// What the backup has, and the cluster may lack.
     var shortfalls: [CommandFailure] {
         func list(_ keys: [String]) -> String {
@@ -92,15 +100,13 @@ package struct RestoreReport: Encodable {
         let sentences = [
             tooLarge.map {
                 """
-                left out for their size: \(list($0)); --json has all. If the values are too large, raise \
-                --max-value-size of the nodes, and restore again. If a key has too many, --as-writes brings back those \
-                that fit.
+                left out for their size: \(list($0)); --json has all. \(sizeAdvice)
                 """
             },
             belowQuorum.map {
                 """
                 stored by only some of their owners, because they are too large for the others: \(list($0)); --json has \
-                all. Reads can miss them until repair has spread them. Give all nodes the same --max-value-size.
+                all. Reads can miss them until repair has spread them. \(sizeAdvice)
                 """
             },
             unreadRecords.map {

@@ -102,10 +102,13 @@ struct ConnectionCalls {
         }
     }
 
-    func serveBackup(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+    func serveBackup(_ payload: inout ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?)
+        throws(DecodingFailure) -> KeyFailure?
+    {
         let request = try BackupRequest(decoding: &payload)
         return failure { () throws(GateRefusal) in
             try service.serve(request, in: client) { [control] response in
+                claimed?.end()
                 control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
             }
         }

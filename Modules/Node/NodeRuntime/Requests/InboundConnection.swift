@@ -77,7 +77,7 @@ final class InboundConnection: RPCConnectionDelegate {
         queries = ConnectionQueries(gate: service.gate, control: control)
         calls = ConnectionCalls(service: service, control: control, requester: login?.caller, line: line)
         groups = GroupQuestions(over: connection, service: service)
-        largeFrames = LargeFrames(over: connection, line: line, budget: service.groupFrames)
+        largeFrames = LargeFrames(over: connection, line: line, gate: service.gate, budget: service.groupFrames)
         responses = ResponseWriter(to: connection, observers: observers)
     }
 
@@ -233,7 +233,8 @@ final class InboundConnection: RPCConnectionDelegate {
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
             control.handle(question: frame, of: node, over: id)
         case .status: fail(frame, ifRefused: try calls.askCluster(&payload, for: caller, isPeer: isPeer))
-        case .backup: fail(frame, ifRefused: try calls.serveBackup(&payload, for: caller))
+        case .backup:
+            fail(frame, ifRefused: try calls.serveBackup(&payload, for: caller, claimed: largeFrames.claim.take()))
         }
     }
 

@@ -9,15 +9,17 @@ import WireFormat
 final class LargeFrames {
     /// Whether the connection must not be read, because a frame waits for room.
     private(set) var awaitsRoom: Bool = false
-    /// The room of a client's frame for a group, while that arrives.
+    /// The room of a client's frame for a group or of a restore, while that arrives.
     var claim: FrameBudget.Claim?
 
     private let connection: RPCConnection
     private let line: WaitingLine?
+    private let gate: Gate
     private let budget: FrameBudget
 
-    init(over connection: RPCConnection, line: WaitingLine?, budget: FrameBudget) {
+    init(over connection: RPCConnection, line: WaitingLine?, gate: Gate, budget: FrameBudget) {
         self.connection = connection
+        self.gate = gate
         self.line = line
         self.budget = budget
     }
@@ -27,7 +29,14 @@ final class LargeFrames {
         _ header: FrameHeader, length: Int, in client: RequestContext, then next: @escaping (KeyFailure?) -> Void
     ) {
         let isForKeys = header.kind == .request && header.flags.isEmpty
-        guard isForKeys || header.kind == .apply || header.kind == .group && connection.remote?.role != .peer,
+        let isLargeRestore = header.kind.carriesRestores && length > FrameHeader.defaultLengthLimit
+        if isLargeRestore, let refusal = refusalOfRestore(in: client) {
+            connection.skipIncompleteFrame()
+            return next(refusal)
+        }
+        guard
+            isForKeys || isLargeRestore || header.kind == .apply
+                || header.kind == .group && connection.remote?.role != .peer,
             length >= WaitingLine.largeBodyBytes, let line
         else { return }
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
@@ -45,7 +54,19 @@ final class LargeFrames {
         connection.holdInput()
     }
 
-    /// Returns why an announced frame is refused. The line only paces frames, so one for a group also needs a claim.
+    /// Returns why a client may not restore. Only one that may can make the node hold a frame of that size.
+    private func refusalOfRestore(in client: RequestContext) -> KeyFailure? {
+        var restorer: RequestContext = client
+        restorer.suitsStandby = true
+        do throws(GateRefusal) {
+            try gate.admit(ClientOperation(.restore, of: .all), in: restorer)
+            return nil
+        } catch {
+            return error.failure
+        }
+    }
+
+    /// Returns why an announced frame is refused. The line only paces frames, so most kinds also need a claim.
     private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>) -> KeyFailure? {
         if case .refused(let failure) = passage { return failure }
         guard kind != .request, connection.isOpen else { return nil }

@@ -25,12 +25,10 @@ final class BackupService: Sendable {
     private let isWriting = Atomic(false)
     private let isTicking = Atomic(false)
 
-    init(clusterName: String, valueByteLimit: Int, directory: DataDirectory, control: ControlRunner) {
+    init(clusterName: String, directory: DataDirectory, control: ControlRunner) {
         self.clusterName = clusterName
         self.control = control
-        desk = BackupDesk(
-            of: control.storage.reader, in: directory.path, on: directory.fileSystem,
-            limits: RestoreLimits(valueBytes: valueByteLimit))
+        desk = BackupDesk(of: control.storage.reader, in: directory.path, on: directory.fileSystem, limits: .ofStore)
     }
 
     /// Serves a request. Both this method and `completion` can be called on any thread.

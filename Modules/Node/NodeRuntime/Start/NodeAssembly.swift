@@ -72,7 +72,7 @@ struct NodeAssembly {
             bootID: home.record?.bootID ?? generator.next(), isTraced: tracer != nil)
         let shards: [ShardRunner] = makeShards(settings, view, storage: storage, control: control, tracer: tracer)
         let backups: BackupService = BackupService(
-            clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, directory: directory,
+            clusterName: configuration.cluster, directory: directory,
             control: control)
         let groups: GroupRouter = GroupRouter(
             in: view, shards: shards, control: control,

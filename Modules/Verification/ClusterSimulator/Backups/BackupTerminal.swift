@@ -128,9 +128,7 @@ final class BackupTerminal {
     private func desk(of node: SingleThreadedNode, on host: SimulatedHost) -> BackupDesk {
         if let (life, desk) = desks[host.index], life == host.life { return desk }
         SnapshotKeeper.removeLeftovers(in: SimulatedHost.directory, on: host.fileSystem)
-        let desk = BackupDesk(
-            of: node.reader, in: SimulatedHost.directory, on: host.fileSystem,
-            limits: RestoreLimits(valueBytes: 1 << 20))
+        let desk = BackupDesk(of: node.reader, in: SimulatedHost.directory, on: host.fileSystem, limits: .ofStore)
         desks[host.index] = (host.life, desk)
         return desk
     }
