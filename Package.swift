@@ -566,7 +566,7 @@ let package = Package(
                 "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "Coordinator",
                 "DynamoProtocol", "GroupKinds", "GroupSnapshots", "JSONText", "KeyQueries", "NodeCore", "ProcessOutput",
                 "RPC", "RedisCommands", "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat",
-                argumentParser, nioLocks, "Standby",
+                argumentParser, nioLocks, "ReplicaHandoff", "Standby",
             ]),
         module(
             "DataExports", in: "CommandLine",

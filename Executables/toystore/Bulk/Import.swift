@@ -106,7 +106,10 @@ struct Import: Verb {
         var report = ImportReport()
         defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write))
+            var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write)) {
+                (puts, purpose) async throws(CommandFailure) in
+                try await cluster.withMembers(on: console, to: purpose) { try await $0.merge(puts, to: purpose) }
+            }
             try await run.write(from: &reader, skipping: skip, on: console)
             report = run.report
         }

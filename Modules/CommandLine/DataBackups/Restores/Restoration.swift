@@ -156,6 +156,7 @@ package struct Restoration {
     /// Writes the values again, like a client.
     private func restoreAsWrites(under prefix: ByteBuffer, as newPrefix: ByteBuffer?) async throws -> RestoreReport {
         var rewrite = Rewrite(prefix: prefix, client: links.contact, time: links.cluster.time, console: console)
+        rewrite.links = links
         rewrite.newPrefix = newPrefix
         rewrite.replaces = selection.replace
         try await Self.writing(on: console, advice: samePoint) {

@@ -21,6 +21,8 @@ struct Rewrite {
     var newPrefix: ByteBuffer?
     /// Whether it also writes the keys that have a value now.
     var replaces: Bool = false
+    /// The way to the owners of a key whose values exceed the limits of writes. Without it, such a key is an error.
+    var links: MemberLinks?
     /// The numbers of keys that were written, and that were left alone because they have a value.
     private(set) var written = 0
     private(set) var present = 0
@@ -40,13 +42,13 @@ struct Rewrite {
             var count = 0
             for (index, entry) in wanted.enumerated() {
                 if index >= Self.concurrency, try await group.next() == true { count += 1 }
-                group.addTask { [client, time, console, replaces] in
+                group.addTask { [client, links, time, console, replaces] in
                     try Task.checkCancellation()
                     // A task that is not cancelled, because the next run would leave a key with its older values alone.
                     let whole: Task<Bool, any Error> = Task {
                         try await Self.write(
                             entry, at: time, replacing: replaces,
-                            through: BulkClient(client: client, hasAnswered: true), on: console)
+                            through: BulkClient(client: client, hasAnswered: true), or: links, on: console)
                     }
                     return try await whole.value
                 }
@@ -66,7 +68,8 @@ struct Rewrite {
 
     /// Returns `false` if the key has a value that stays.
     private static func write(
-        _ entry: TransferEntry, at time: UInt64, replacing: Bool, through bulk: BulkClient, on console: Console
+        _ entry: TransferEntry, at time: UInt64, replacing: Bool, through bulk: BulkClient, or links: MemberLinks?,
+        on console: Console
     ) async throws(CommandFailure) -> Bool {
         var writes = entry.restoringWrites(at: time)
         let malformed: [Int] = writes.indices.filter { writes[$0].flawOfCollection != nil }
@@ -80,13 +83,22 @@ struct Rewrite {
         let purpose = "write \(Key(bytes: entry.key).quoted)"
         // A fallback knows nothing of the key, which would look like a delete.
         let read = GetRequest(key: entry.key, options: RequestOptions(sloppy: false))
-        var isSent = false
+        var (isSent, isOverLimit) = (false, false)
+        func send(_ put: PutRequest, to client: ToystoreClient) async throws(ClientFailure) {
+            isSent = true
+            do throws(ClientFailure) {
+                _ = try await client.perform(put)
+            } catch {
+                guard links != nil, error.isOverLimitOfWrites else { throw error }
+                isOverLimit = true
+            }
+        }
         // If the precondition fails, the coordinator either has a new value, or has missed the delete.
         let isWritten = try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
             let current = try await client.perform(read)
             guard replacing || current.values.isEmpty else { return isSent && current.contents == [first.content] }
-            (first.seeing, first.precondition, isSent) = (current.seen, replacing ? .none : .absent, true)
-            _ = try await client.perform(first)
+            (first.seeing, first.precondition) = (current.seen, replacing ? .none : .absent)
+            try await send(first, to: client)
             return true
         }
         guard isWritten else { return false }
@@ -94,21 +106,35 @@ struct Rewrite {
             console.remark(
                 "toystore: \(Key(bytes: entry.key).quoted) is a malformed collection, and is now a string.\n")
         }
-        for var put in writes.dropFirst() {
-            // The values replace the tombstone, and are siblings of each other as they were before.
-            (put.seeing, put.precondition, isSent) = (first.seeing, .none, false)
-            do throws(CommandFailure) {
+        // The values replace the tombstone, and are siblings of each other as they were before.
+        for index in writes.indices { writes[index].seeing = first.seeing }
+        var storedCount: Int = isOverLimit ? 0 : 1
+        do throws(CommandFailure) {
+            while !isOverLimit, storedCount < writes.count {
+                let put: PutRequest = writes[storedCount]
+                isSent = false
                 try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
                     // The failed attempt may have been applied, and a second one would duplicate its value.
                     if isSent, try await client.perform(read).contents.contains(put.content) { return }
-                    isSent = true
-                    _ = try await client.perform(put)
+                    try await send(put, to: client)
                 }
-            } catch {
-                throw error.adding("The key has only its older values: delete it before you run the command again.")
+                if !isOverLimit { storedCount += 1 }
             }
+            if isOverLimit { try await links?.merge(Array(writes[storedCount...]), to: purpose) }
+        } catch {
+            guard storedCount > 0 else { throw error }
+            throw error.adding("The key has only its older values: delete it before you run the command again.")
         }
         return true
+    }
+}
+
+extension ClientFailure {
+    fileprivate var isOverLimitOfWrites: Bool {
+        switch self {
+        case .tooLarge, .failed(.tooLarge), .failed(.tooManySiblings): true
+        default: false
+        }
     }
 }
 

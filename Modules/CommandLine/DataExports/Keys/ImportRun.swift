@@ -13,13 +13,18 @@ package struct ImportRun {
         case rejected(line: Int, CommandFailure)
     }
 
+    /// Applies puts of one key that exceed the limits of writes. The text completes the error message “cannot …”.
+    package typealias Merge = @Sendable ([PutRequest], _ purpose: String) async throws(CommandFailure) -> Void
+
     private let bulk: BulkClient
+    private let merge: Merge
     private let replaces: Bool
     private let options: RequestOptions
     package private(set) var report = ImportReport()
 
-    package init(bulk: BulkClient, replaces: Bool, options: RequestOptions) {
+    package init(bulk: BulkClient, replaces: Bool, options: RequestOptions, merge: @escaping Merge) {
         self.bulk = bulk
+        self.merge = merge
         self.replaces = replaces
         self.options = options
     }
@@ -72,6 +77,18 @@ package struct ImportRun {
 
     private func write(_ key: ImportedKey, at time: UInt64) async throws(CommandFailure) -> Event {
         let purpose = "write \(Key(bytes: key.key).quoted) of line \(key.line)"
+        if key.exceedsLimitsOfWrites {
+            let (puts, outcome) = try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
+                try await key.plan(for: client, replacing: replaces, options: options, at: time)
+            }
+            do throws(CommandFailure) {
+                if !puts.isEmpty { try await merge(puts, purpose) }
+                return .done(outcome)
+            } catch {
+                let cause: String = "\(error.text) The line has more values than a client may write to one key."
+                return .rejected(line: key.line, ExportReader.failure(ofLine: key.line, cause, status: error.status))
+            }
+        }
         return try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) -> Event in
             do throws(ClientFailure) {
                 return .done(try await key.write(to: client, replacing: replaces, options: options, at: time))

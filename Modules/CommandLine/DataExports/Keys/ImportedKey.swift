@@ -2,6 +2,7 @@ import Causality
 import ClusterClient
 import Coordinator
 import FoundationEssentials
+import RedisCommands
 import StateMachines
 
 /// A key of an export, with its values.
@@ -32,14 +33,36 @@ package struct ImportedKey: Sendable {
         self.isHidden = isHidden
     }
 
+    /// Whether it has more values than one node accepts from clients, whatever its settings are, and nothing else is
+    /// wrong with them. The sides of a partition make such a key.
+    var exceedsLimitsOfWrites: Bool {
+        let limits: SiblingLimits = SiblingLimits()
+        let byteCount: Int = values.reduce(0) { $0 + $1.value.count + ($1.contentType?.utf8.count ?? 0) }
+        let count: Int = values.count + (isHidden ? 1 : 0)
+        guard count > limits.siblings || values.count > 1 && byteCount > limits.objectBytes else { return false }
+        return values.allSatisfy {
+            $0.contentType?.utf8.count ?? 0 <= CausalityLimits.contentTypeBytes
+                && PutRequest(key: key, content: $0.content).flawOfCollection == nil
+        }
+    }
+
     /// Writes the values that the key lacks, the oldest first, so that the latest one stays the latest. Repeating this
     /// adds no siblings. If the last write is not among them, a delete that replaces nothing takes its place.
     /// `time` is the cluster's, in milliseconds since 1970.
     package func write(
         to store: some KeyValueStore, replacing: Bool, options: RequestOptions, at time: UInt64
     ) async throws(ClientFailure) -> Outcome {
+        let (puts, outcome) = try await plan(for: store, replacing: replacing, options: options, at: time)
+        for put in puts { _ = try await store.perform(put) }
+        return outcome
+    }
+
+    /// Reads the key, and returns the puts of ``write(to:replacing:options:at:)`` and their outcome.
+    func plan(
+        for store: some KeyValueStore, replacing: Bool, options: RequestOptions, at time: UInt64
+    ) async throws(ClientFailure) -> (puts: [PutRequest], outcome: Outcome) {
         let live = Array(values.filter { $0.isLive(at: time) }.reversed())
-        guard !live.isEmpty else { return values.isEmpty ? .empty : .expired }
+        guard !live.isEmpty else { return ([], values.isEmpty ? .empty : .expired) }
         let read = try await store.get(key)
         var others = read.values
         var lacking: [ExportLine.Value] = []
@@ -54,25 +77,26 @@ package struct ImportedKey: Sendable {
         let needsDelete: Bool = isHidden || !values[0].isLive(at: time)
         // An earlier attempt may have ended before its delete.
         let lacksDelete: Bool = needsDelete && read.latest.map { last in live.contains { $0.matches(last) } } == true
-        guard replacesAll || !lacking.isEmpty || lacksDelete else { return .unchanged }
-        for (index, value) in (replacesAll ? live : lacking).enumerated() {
+        guard replacesAll || !lacking.isEmpty || lacksDelete else { return ([], .unchanged) }
+        var puts: [PutRequest] = (replacesAll ? live : lacking).enumerated().map { index, value in
             // The coordinator may have a write of an earlier attempt that the read has not seen.
             let precondition: Precondition = index == 0 && read.values.isEmpty ? .absent : .none
-            _ = try await store.perform(
-                PutRequest(
-                    key: key, content: .value(ByteBuffer(bytes: value.value), contentType: value.contentType ?? ""),
-                    seeing: index == 0 && replacesAll ? read.seen : .seen(CausalContext()), precondition: precondition,
-                    expiry: value.expiresMilliseconds.map { .at(milliseconds: $0) } ?? .never, options: options))
+            return PutRequest(
+                key: key, content: value.content,
+                seeing: index == 0 && replacesAll ? read.seen : .seen(CausalContext()),
+                precondition: precondition, expiry: value.expiresMilliseconds.map { .at(milliseconds: $0) } ?? .never,
+                options: options)
         }
         if needsDelete {
-            _ = try await store.perform(
-                PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()), options: options))
+            puts.append(PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()), options: options))
         }
-        return .written(hasOtherValues: !replacesAll && !others.isEmpty)
+        return (puts, .written(hasOtherValues: !replacesAll && !others.isEmpty))
     }
 }
 
 extension ExportLine.Value {
+    fileprivate var content: Sibling.Content { .value(ByteBuffer(bytes: value), contentType: contentType ?? "") }
+
     fileprivate func isLive(at time: UInt64) -> Bool { expiresMilliseconds.map { $0 > time } ?? true }
 
     fileprivate func matches(_ stored: StoredValue) -> Bool {
