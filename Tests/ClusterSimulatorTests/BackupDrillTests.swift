@@ -9,4 +9,9 @@ import Testing
         let violation = BackupDrill(seed: seed).run()
         #expect(violation == nil, "\(violation?.what ?? "") after \(violation?.story ?? [])")
     }
+
+    @Test func `a restore keeps all siblings that the sides of a partition have written`() {
+        let violation = Script.restoredSiblings.run(seed: 1)
+        #expect(violation == nil, "\(violation?.what ?? "") after \(violation?.story ?? [])")
+    }
 }

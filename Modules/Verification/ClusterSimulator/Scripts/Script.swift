@@ -98,6 +98,8 @@ package enum Script: String, CaseIterable, Sendable {
     case sparseRange
     /// A backup and a restore under faults (``BackupDrill``).
     case backup
+    /// The sides of a partition make more siblings than a node accepts, and a restore keeps them (``RestoreScript``).
+    case restoredSiblings
     /// A cluster follows an archive under faults, and is promoted (``StandbyDrill``).
     case standby
     /// A follower dies inside a point, and an operator tries a promotion (``StandbyScript``).
@@ -172,6 +174,7 @@ package enum Script: String, CaseIterable, Sendable {
     package func run(seed: UInt64) -> Violation? {
         switch self {
         case .backup: BackupDrill(seed: seed).run()
+        case .restoredSiblings: RestoreScript(seed: seed).run()
         case .standby: StandbyDrill.run(seed: seed)
         case .interruptedPoint: StandbySite.run(seed: seed) { try StandbyScript(site: $0).interruptPoints() }
         case .lateMerge: StandbySite.run(seed: seed) { try StandbyScript(site: $0).delayMerges() }
@@ -282,6 +285,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .triggers, .drainedDisks, .drainedMemory, .drainedStream, .relievedStream, .streams, .streamRaces,
             .streamLoss:
             break
+        case .restoredSiblings: break
         case .fallingBack: try FallbackScript(key: key).run()
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
