@@ -19,6 +19,16 @@ import Testing
         try body(path)
     }
 
+    /// Fills a FIFO that has a reader with empty lines, so that the next write to it blocks.
+    private static func fill(_ path: String) throws {
+        let writer = open(path, O_WRONLY | O_NONBLOCK)
+        defer { close(writer) }
+        let page = [UInt8](repeating: UInt8(ascii: "\n"), count: 4096)
+        while write(writer, page, page.count) > 0 {}
+        let code = errno
+        try #require(code == EAGAIN)
+    }
+
     /// Reads until there are `count` lines, or nothing has arrived for a long time.
     private static func lines(_ count: Int, from reader: Int32) -> [Substring] {
         var text = ""
@@ -37,6 +47,7 @@ import Testing
         try Self.withFIFO { path in
             let pipe = open(path, O_RDWR)
             defer { close(pipe) }
+            try Self.fill(path)
             let output = LineOutput(OutputDescriptor(number: pipe), byteLimit: 10_000, lossLine: Self.lossLine)
             for number in 0..<5_000 {
                 output.write(Self.line(number))
