@@ -255,6 +255,7 @@ let package = Package(
         .target(
             name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
             path: "Tests/StoreFixture", swiftSettings: settings),
+        .target(name: "PortFixture", path: "Tests/PortFixture", swiftSettings: settings),
         module(
             "Backup", in: "Background",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
@@ -353,7 +354,9 @@ let package = Package(
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
         module(
             "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
-        tests("RPC", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, nioEmbedded]),
+        tests(
+            "RPC",
+            ["StateMachines", "WireFormat", "ConnectionAdmission", "PortFixture", nioCore, nioPosix, nioEmbedded]),
         module(
             "GossipNetwork", in: "Libraries",
             ["StateMachines", "Gossip", "ConnectionAdmission", "RPC", nioCore, nioPosix]),
@@ -382,14 +385,17 @@ let package = Package(
             "ClusterClient",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix,
-                logging, metricsTestKit, "KeyQueries",
+                logging, metricsTestKit, "KeyQueries", "PortFixture",
             ]),
         module(
             "ClusterLoadGenerator", in: "Verification",
             ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging, histogram]),
         tests(
             "ClusterLoadGenerator",
-            ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging]),
+            [
+                "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", "PortFixture", nioCore, nioPosix,
+                logging,
+            ]),
         .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
@@ -465,7 +471,7 @@ let package = Package(
             "NodeRuntime",
             [
                 "StateMachines", "Causality", "Coordinator", "Gossip", "Ring", "Storage", "VirtualDisk", "PosixDisk",
-                "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "Backup", "ReplicaHandoff",
+                "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "PortFixture", "Backup", "ReplicaHandoff",
                 "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
                 nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
                 "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "ConnectionAdmission",

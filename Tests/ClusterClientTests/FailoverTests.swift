@@ -198,7 +198,7 @@ import WireFormat
     }
 
     @Test func `the end of run closes the client, and closing it ends run`() async throws {
-        try await withClient(of: try await deadEndpoint()) { client in
+        try await withClient(of: try deadEndpoint()) { client in
             let running = Task { await client.run() }
             running.cancel()
             await running.value

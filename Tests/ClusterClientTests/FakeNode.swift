@@ -5,6 +5,7 @@ import KeyQueries
 import Logging
 import NIOCore
 import NIOPosix
+import PortFixture
 import RPC
 import StateMachines
 import Synchronization
@@ -153,11 +154,8 @@ final class MuteNode: Sendable {
 }
 
 /// Returns an endpoint of this host on which nothing listens.
-func deadEndpoint() async throws -> Endpoint {
-    let node = try await MuteNode()
-    let endpoint = node.endpoint
-    try await node.stop()
-    return endpoint
+func deadEndpoint() throws -> Endpoint {
+    Endpoint(host: "127.0.0.1", port: try reservePort())
 }
 
 /// Runs a test with a client of these nodes.

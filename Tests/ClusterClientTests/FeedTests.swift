@@ -79,7 +79,7 @@ import WireFormat
         var configuration = ClientConfiguration()
         configuration.retryBudget = RetryBudget(reserve: 0)
         let client = try ToystoreClient(
-            nodes: [try await deadEndpoint()] + failing.map(\.endpoint) + [sound.endpoint], configuration: configuration
+            nodes: [try deadEndpoint()] + failing.map(\.endpoint) + [sound.endpoint], configuration: configuration
         )
         let (changes, end) = await drain(client.changes(prefix: "", after: Self.cursor(1)))
         #expect(changes.map(\.cursor) == [Self.cursor(2)] && end == .resync("end"))
@@ -89,15 +89,19 @@ import WireFormat
     }
 
     @Test func `after a node has not answered in time, the next page is requested from another`() async throws {
-        let (hanging, sound) = (try await node { _ in .silence }, try await node { _ in Self.page([], cursor: 1) })
+        let hanging = try await node { $0 == nil ? Self.page([], cursor: 1) : .silence }
+        let sound = try await node { _ in Self.page([], cursor: 2) }
         try await withClient(of: hanging.endpoint, sound.endpoint) {
             $0.timeout = .seconds(1)
         } _: { client in
-            await #expect(throws: FeedFailure.self) { try await client.perform(ChangesRequest()) }
-            let page = try await client.perform(ChangesRequest())
-            #expect(page.cursor == Self.cursor(1))
+            // A wait extends the time of a request, so only the second one is short of time. Its connection is open.
+            let cursor = try await client.perform(ChangesRequest(wait: .seconds(30))).cursor
+            await #expect(throws: FeedFailure.self) { try await client.perform(ChangesRequest(cursor: cursor)) }
+            let page = try await client.perform(ChangesRequest(cursor: cursor, wait: .seconds(30)))
+            #expect(page.cursor == Self.cursor(2))
         }
-        #expect(hanging.feedRequests.count == 1)
+        while hanging.feedRequests.count < 2 { try await Task.sleep(for: .milliseconds(5)) }
+        #expect(hanging.feedRequests.map(\.cursor) == [nil, Self.cursor(1)])
         for node in [hanging, sound] { await node.stop() }
     }
 

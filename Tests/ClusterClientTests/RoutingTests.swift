@@ -1,6 +1,7 @@
 import Causality
 import ClusterClient
 import Coordinator
+import PortFixture
 import RPC
 import StateMachines
 import Testing
@@ -19,7 +20,7 @@ import WireFormat
     }
 
     @Test func `an unreachable node is skipped, and the first reachable one gets all requests`() async throws {
-        let dead = try await deadEndpoint()
+        let dead = try deadEndpoint()
         let first = try await FakeNode.start(written)
         let second = try await FakeNode.start(written)
         try await withClient(of: dead, first.endpoint, second.endpoint) { client in
@@ -35,7 +36,7 @@ import WireFormat
     }
 
     @Test func `if no node can be reached, the failure names them all, and nothing was written`() async throws {
-        let dead = [try await deadEndpoint(), try await deadEndpoint()]
+        let dead = [try deadEndpoint(), try deadEndpoint()]
         try await withClient(of: dead[0], dead[1]) { client in
             let failure = await put(client)
             guard case .unreachable(let nodes)? = failure else {
@@ -75,7 +76,7 @@ import WireFormat
     }
 
     @Test func `the client reconnects to a node that has restarted`() async throws {
-        let before = try await FakeNode.start(.absent)
+        let before = try await FakeNode.start(port: reservePort(), .absent)
         try await withClient(of: before.endpoint) { client in
             #expect(await get(client) == nil)
             await before.stop()
@@ -102,7 +103,10 @@ import WireFormat
     @Test func `a node that hangs in the handshake leaves time for the next`() async throws {
         let mute = try await MuteNode()
         let node = try await FakeNode.start(.absent)
-        try await withClient(of: mute.endpoint, node.endpoint, configure: { $0.timeout = .seconds(2) }) { client in
+        // Each node gets half of the time, and the handshake's own limit does not end the first attempt.
+        try await withClient(of: mute.endpoint, node.endpoint) {
+            ($0.timeout, $0.connection.handshakeTimeout) = (.seconds(6), .seconds(60))
+        } _: { client in
             #expect(await get(client) == nil)
         }
         try await mute.stop()
@@ -120,8 +124,10 @@ import WireFormat
     }
 
     @Test func `if the deadline passes without a response, the outcome is unknown`() async throws {
-        let node = try await FakeNode.start { _, _ in .silence }
+        let node = try await FakeNode.start { kind, _ in kind == .query ? .bytes(ByteBuffer(string: "{}")) : .silence }
         try await withClient(of: node.endpoint, configure: { $0.answerGrace = .milliseconds(10) }) { client in
+            // This opens the connection, so that the deadline cannot pass before the put is sent.
+            _ = try await client.statusJSON()
             let failure = await failure { () async throws(ClientFailure) in
                 _ = try await client.put(
                     ByteBuffer(), for: key, options: RequestOptions(timeout: 500_000_000))

@@ -83,6 +83,18 @@ func withLoad<Result: Sendable>(
     return result
 }
 
+extension LoadRun {
+    /// Measures until the node has received this many requests. The plan needs a duration that does not end before.
+    func measure(until node: FakeNode, hasReceived count: Int) async throws -> LoadResult {
+        async let result = measure()
+        do {
+            defer { stop() }
+            while node.requests < count { try await Task.sleep(for: .milliseconds(5)) }
+        }
+        return await result
+    }
+}
+
 private final class FakeNodeConnection: RPCConnectionDelegate {
     private let manner: FakeNode.Manner
     private let memory: FakeNode.Memory

@@ -1,6 +1,7 @@
 import ClusterLoadGenerator
 import Coordinator
 import NIOCore
+import PortFixture
 import RPC
 import Testing
 
@@ -25,10 +26,10 @@ struct LoadRunTests {
     func closedLoop() async throws {
         try await withLoad(.proper) {
             $0.keys = 10
-            $0.duration = .milliseconds(600)
+            $0.duration = .seconds(3600)
             $0.pace = .closed(inFlight: 4)
         } _: { run, node in
-            let result = await run.measure()
+            let result = try await run.measure(until: node, hasReceived: 500)
             let (puts, gets) = (result.tally.puts.latencies.count, result.tally.gets.latencies.count)
             #expect(puts > 0 && gets > 0 && puts + gets == node.requests)
             #expect(result.tally.absent == gets)
@@ -61,13 +62,15 @@ struct LoadRunTests {
             $0.mix = .putOnly
             $0.pace = .open(rate: 500, limit: 4)
         } _: { run, _ in
-            let tally = await run.measure().tally
+            let result = await run.measure()
+            let tally = result.tally
             #expect(tally.puts.latencies.count + tally.unsent == 300)
             // Of 300 requests, the 200 that are due during the stall wait for its end: a third
             // of all for 200 ms or more.
             #expect(tally.puts.latencies.percentile(70) >= 190_000)
             #expect(tally.puts.latencies.percentile(99) >= 390_000)
-            #expect(tally.longestGap >= 300_000_000)
+            // If the generator begins late, the stall can fill all that is left of the time.
+            #expect(tally.longestGap >= min(300_000_000, result.window))
         }
     }
 
@@ -80,6 +83,7 @@ struct LoadRunTests {
             $0.drain = .milliseconds(20)
         } _: { run, node in
             let tally = await run.measure().tally
+            while node.requests < 15 { try await Task.sleep(for: .milliseconds(5)) }
             #expect(node.requests == 15)
             #expect(tally.gets.failures(.unanswered) == 15)
             #expect(tally.unsent == 585)
@@ -97,9 +101,9 @@ struct LoadRunTests {
         ])
     func failures(failure: RequestFailure, kind: LoadFailureKind) async throws {
         try await withLoad(.failing(failure)) {
-            $0.duration = .milliseconds(50)
+            $0.duration = .seconds(3600)
         } _: { run, node in
-            let tally = await run.measure().tally
+            let tally = try await run.measure(until: node, hasReceived: 100).tally
             #expect(tally.failures == node.requests && node.requests > 0)
             #expect(tally.puts.failures(kind) + tally.gets.failures(kind) == tally.failures)
             #expect(tally.puts.latencies.count + tally.gets.latencies.count == 0)
@@ -152,9 +156,11 @@ struct LoadRunTests {
         let healthy = try await withLoad(.proper, { _ in }) { run, _ in await run.measure() }
         #expect(healthy.lostTargets.isEmpty)
         try await withLoad(.silent) {
+            $0.duration = .seconds(3600)
             $0.drain = .milliseconds(50)
         } _: { run, node in
-            #expect(await run.measure().lostTargets == [node.endpoint])
+            let result = try await run.measure(until: node, hasReceived: 1)
+            #expect(result.lostTargets == [node.endpoint])
         }
     }
 
@@ -175,9 +181,7 @@ struct LoadRunTests {
 
     @Test("An unreachable target and an invalid plan are typed failures")
     func refusals() async throws {
-        let node = try await FakeNode(.proper)
-        let endpoint = node.endpoint
-        await node.stop()
+        let endpoint = Endpoint(host: "127.0.0.1", port: try reservePort())
         await #expect(throws: LoadFailure.self) {
             try await LoadRun.open(LoadPlan(targets: [endpoint]), logger: FakeNode.logger)
         }

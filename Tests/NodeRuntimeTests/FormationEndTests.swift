@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import PortFixture
 import RPC
 import Ring
 import StateMachines
@@ -14,16 +15,6 @@ import WireFormat
 @Suite("A new node that finds an existing cluster", .serialized, .timeLimit(.minutes(1)))
 struct FormationEndTests {
     private let logger = Logger(label: "peer") { _ in SwiftLogNoOpLogHandler() }
-
-    /// Returns a port that was free a moment ago.
-    private func freePort() async throws -> Int {
-        let channel = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .bind(host: "127.0.0.1", port: 0).get()
-        let port = try #require(channel.localAddress?.port)
-        try await channel.close()
-        return port
-    }
 
     private func connect(toPort port: Int) async throws -> RPCClientConnection {
         let hello = try Hello(
@@ -45,7 +36,7 @@ struct FormationEndTests {
     func noMorePromises() async throws {
         let folder = NSTemporaryDirectory() + "toystore-test-\(UUID().uuidString)"
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        let (seedPort, port) = (try await freePort(), try await freePort())
+        let (seedPort, port) = (try reservePort(), try reservePort())
         async let joining = LocalCluster.start(1, folder: folder, seed: nil) { configuration in
             configuration.port = port
             configuration.partitions = nil

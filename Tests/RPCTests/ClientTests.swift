@@ -1,6 +1,7 @@
 import Glibc
 import NIOCore
 import NIOPosix
+import PortFixture
 import StateMachines
 import Testing
 import WireFormat
@@ -147,9 +148,7 @@ import WireFormat
 
     @Test func `a refused connection is reported at once`() async throws {
         try await withLoops(1) { group in
-            let server = try await Server.start(on: group)
-            let endpoint = server.listener.endpoint
-            await server.stop()
+            let endpoint = Endpoint(host: "127.0.0.1", port: try reservePort())
             let failure = await #expect(throws: RPCFailure.self) {
                 try await RPCClientConnection.connect(to: endpoint, with: PeerDialer(as: client()), on: group.next())
             }

@@ -264,7 +264,8 @@ import WireFormat
     }
 
     @Test func `silent connections do not keep others out`() async throws {
-        try await withLoops { group in
+        // With one event loop, the handshakes begin in the order of the connections.
+        try await withLoops(1) { group in
             var configuration = RPCConfiguration()
             configuration.handshakingConnectionLimit = 2
             let server = try await Server.start(on: group, configuration: configuration)

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import PortFixture
 import StateMachines
 import Testing
 import WireFormat
@@ -99,7 +100,7 @@ private struct Observed {
             var configuration = RPCConfiguration()
             configuration.backoffBase = .milliseconds(1)
             var observed = Observed()
-            let server = try await Server.start(on: group)
+            let server = try await Server.start(port: reservePort(), on: group)
             let endpoint = server.listener.endpoint
             let loop = group.next()
             let hello = try peer(here)

@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import PortFixture
 import StateMachines
 import Testing
 import WireFormat
@@ -22,7 +23,7 @@ import WireFormat
 
     @Test func `a peer that stops is reported as lost, and reconnected when it returns`() async throws {
         try await withPeers { peers, group in
-            var server = try await Server.start(there, on: group)
+            var server = try await Server.start(there, port: reservePort(), on: group)
             let endpoint = server.listener.endpoint
             try await peers.run { $0.setEndpoints([endpoint], of: there) }
             _ = try await peers.send(1)
@@ -71,10 +72,9 @@ import WireFormat
         configuration.backoffBase = .seconds(1000)
         configuration.backoffLimit = .seconds(1000)
         try await withPeers(configuration) { peers, group in
-            let dead = try await Server.start(there, on: group)
+            let dead = Endpoint(host: "127.0.0.1", port: try reservePort())
             let alive = try await Server.start(there, on: group)
-            await dead.stop()
-            try await peers.run { $0.setEndpoints([dead.listener.endpoint], of: there) }
+            try await peers.run { $0.setEndpoints([dead], of: there) }
             #expect(try await peers.send(1) == .queued)
             guard case .lost(there, let reason)? = await peers.next() else {
                 Issue.record("the peer was not lost")
