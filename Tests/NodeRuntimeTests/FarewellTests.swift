@@ -1,6 +1,5 @@
 import Causality
 import Coordinator
-import Dispatch
 import NIOCore
 import NIOPosix
 import NodeGate
@@ -56,7 +55,7 @@ struct FarewellTests {
 
     @Test func `a slow request does not keep a stopping node from serving the others of its client`() async throws {
         let cluster = try await LocalCluster(2)
-        let release = Self.pause(cluster.nodes[1])
+        let release = await Self.pause(cluster.nodes[1])
         let hello = try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
         func connect() async throws -> RPCClientConnection {
             try await .connect(
@@ -88,7 +87,7 @@ struct FarewellTests {
     @Test func `a request that has begun gets its response after the node refuses further ones`() async throws {
         let cluster = try await LocalCluster(2)
         let node = cluster.nodes[0]
-        let release = Self.pause(cluster.nodes[1])
+        let release = await Self.pause(cluster.nodes[1])
         let hello = try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
         let client = try await RPCClientConnection.connect(
             to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
@@ -121,10 +120,8 @@ struct FarewellTests {
     private static let needsAll = RequestOptions(write: .all, sloppy: false, timeout: 50_000_000_000)
 
     /// Lets a node stand still, so that a write with ``needsAll`` waits. Returns what ends that.
-    private static func pause(_ node: NodeServer) -> () -> Void {
-        let (gate, loops) = (DispatchSemaphore(value: 0), Array(node.group.makeIterator()))
-        for loop in loops { loop.execute { gate.wait() } }
-        return { for _ in loops { gate.signal() } }
+    private static func pause(_ node: NodeServer) async -> @Sendable () -> Void {
+        await block(node.group.makeIterator())
     }
 
     /// Reports the IDs of the responses on a connection.
@@ -166,7 +163,7 @@ struct FarewellTests {
     @Test(arguments: [true, false], [true, false])
     func `a client gets a farewell if it reads one, and has all its responses`(reads: Bool, waits: Bool) async throws {
         let cluster = try await LocalCluster(2)
-        let release = Self.pause(cluster.nodes[1])
+        let release = await Self.pause(cluster.nodes[1])
         let hello = try Hello(role: .client, clusterName: "", features: reads ? [.extensions, .farewell] : .extensions)
         var ids = responses(of: cluster.nodes[0], to: hello) { connection in
             if waits { _ = connection.send(kind: .request, requestID: 1, Self.put("key", Self.needsAll).encode) }

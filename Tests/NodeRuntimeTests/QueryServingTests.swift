@@ -85,13 +85,12 @@ struct QueryServingTests {
         try await node.awaitConsumers(calls.count)
 
         // The client reads nothing until the node has written all answers.
-        let pause = DispatchSemaphore(value: 0)
-        group.next().execute { pause.wait() }
+        let release = await block(group.makeIterator())
         if case .written = await node.put("large", String(repeating: "x", count: 1_000_000)) {
             try? await node.awaitConsumers(0)
         }
         for eventLoop in node.group.makeIterator() { try await eventLoop.submit {}.get() }
-        pause.signal()
+        release()
 
         var (pages, refusals) = (0, 0)
         for call in calls {
@@ -128,15 +127,14 @@ struct QueryServingTests {
         while await node.publish(1, ofSize: 1) != [.success(1)] { try Task.checkCancellation() }
         let (control, others) = (node.server.control, other.server.control)
         let id = try await others.eventLoop.submit { others.machine.view.own }.get()
-        let (pause, eventLoops) = (DispatchSemaphore(value: 0), Array(other.group.makeIterator()))
-        for eventLoop in eventLoops { eventLoop.execute { pause.wait() } }
+        let release = await block(other.group.makeIterator())
         var most = 0
         for _ in 1...4 {
             _ = await node.publish(8, ofSize: 1 << 20)
             most = max(most, try await control.eventLoop.submit { control.peers?.queuedByteCount(for: id) ?? 0 }.get())
         }
         #expect(most > 0 && most < ChannelRelay.queueLimit + 2 << 20)
-        for _ in eventLoops { pause.signal() }
+        release()
         await cluster.stop()
     }
 

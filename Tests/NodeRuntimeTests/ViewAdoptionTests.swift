@@ -1,4 +1,3 @@
-import Dispatch
 import Logging
 import NIOPosix
 import NodeCore
@@ -41,8 +40,7 @@ struct ViewAdoptionTests {
         let node = cluster.nodes[0]
         // The connections belong to different event loops. The one that answers is not at the slow one.
         let connections = [try await connect(to: node), try await connect(to: node)]
-        let gate = DispatchSemaphore(value: 0)
-        try #require(Array(node.group.makeIterator()).last).execute { gate.wait() }
+        let release = await block(Array(node.group.makeIterator()).suffix(1))
         let (answered, report) = AsyncStream.makeStream(of: (Int, MembershipExchange).self)
         let question = MembershipExchange(configuration: .standard, membership: Membership())
         let asking = connections.indices.map { index in
@@ -71,7 +69,7 @@ struct ViewAdoptionTests {
                 break
             }
         }
-        gate.signal()
+        release()
         while try await answer() != .wanted([]), !Task.isCancelled {}
         for task in asking { _ = await task.result }
         for connection in connections { await connection.close() }
