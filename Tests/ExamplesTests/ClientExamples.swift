@@ -12,7 +12,7 @@ struct ClientExamples {
         async let _ = client.run()  // until the end of this scope
 
         try await client.put("milk", for: "cart/42")
-        let cart = try await client.get("cart/42", options: .init(read: .quorum, timeout: .seconds(1)))
+        let cart = try await client.get("cart/42", options: .init(read: .quorum, timeout: .seconds(10)))
         try await client.put("milk, eggs", for: "cart/42", seeing: cart.seen)
         // end
         #expect(try await client.get("cart/42").values.map(\.text) == ["milk, eggs"])

@@ -128,7 +128,10 @@ extension ServedNode {
             #expect(answers[1] == "-TRYAGAIN the node is overloaded; try again in 1000 ms\r\n+PONG\r\n+OK\r\n")
             #expect(answers[2...].allSatisfy { $0.contains("overloaded") }, "\(answers[2...])")
             blockade.release()
-            #expect(try await node.redis("EXISTS http redis rpc embedded").hasPrefix(":0\r\n"))
+            for key in ["http", "redis", "rpc", "embedded"] {
+                let read = try await node.embedded.get(key, options: RequestOptions(timeout: 60_000_000_000))
+                #expect(read.values.isEmpty, "\(key)")
+            }
             let metrics = try await node.http("GET /metrics")
             #expect(metrics.contains(#"interface="redis",outcome="busy"} 1"#))
         }
@@ -260,7 +263,8 @@ extension ServedNode {
                 on: MultiThreadedEventLoopGroup.singleton.next())
             var (question, flagged, congested) = (ByteBuffer(), 0, 0)
             ReplicaRequest.time.encode(into: &question)
-            while congested < 5 {
+            // Congestion ends after 100 ms, so a slow call may miss it.
+            while congested < 5 || !features.isEmpty && flagged == 0 {
                 if traffic.end(.eventLoop(PeerAnswers()), lasting: 1_000_000_000) { congested += 1 }
                 let answer = try await connection.call(.replica, payload: question, timeout: .seconds(30))
                 if answer.flags.contains(.congestion) { flagged += 1 }

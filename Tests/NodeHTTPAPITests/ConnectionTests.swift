@@ -2,6 +2,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOPosix
+import NodeCore
 import ServiceLifecycle
 import StateMachines
 import Synchronization
@@ -225,11 +226,16 @@ struct ConnectionTests {
     @Test(
         "Beyond the connection limit, the longest idle one is closed; if all are busy, only health checks are answered")
     func connectionLimit() async throws {
-        try await TestServer.run(configure: { $0.connectionLimit = 2 }) { server in
+        let observations = Observations()
+        try await TestServer.run(observer: observations.add, configure: { $0.connectionLimit = 2 }) { server in
             server.node.withState { $0.heldKeys = [ByteBuffer(string: "held")] }
             let held = TestServer.head("GET", "/v1/kv/held", [:], length: 0)
             let first = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                 .connect(host: "127.0.0.1", port: server.port).get()
+            // The other connections may belong to other event loops, and must not be admitted earlier.
+            while !observations.all.contains(.opened(isRestricted: false)) {
+                try await Task.sleep(for: .milliseconds(5))
+            }
             try await server.connected { second in
                 try await second.send(held)
                 await server.node.heldRequest()

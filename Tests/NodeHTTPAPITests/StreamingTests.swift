@@ -58,7 +58,11 @@ struct StreamingTests {
     }
 
     @Test func `a batch returns more than fits into the memory for responses`() async throws {
-        try await TestServer.run(configure: { $0.answerByteLimit = 1 << 20 }) { server in
+        try await TestServer.run(configure: {
+            $0.answerByteLimit = 1 << 20
+            // The client is not disconnected, however slow the host is.
+            ($0.stallTimeout, $0.pressedStallTimeout) = (.seconds(3600), .seconds(3600))
+        }) { server in
             _ = try await server.ask("PUT", "/v1/kv/large", bytes: ByteBuffer(repeating: 7, count: 200_000))
             let response = try await server.ask("POST", "/v1/kv:batch", body: Self.gets(40))
             #expect(response["Transfer-Encoding"] == "chunked" && !response.isBrokenOff)

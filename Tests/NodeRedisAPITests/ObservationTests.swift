@@ -115,7 +115,11 @@ import Tracing
         #expect(list.contains(#/id=1 .* name=me .* db=3 .* lib-name=a_b lib-ver=\nid=2 .* name= .* db=0 /#))
         other.close(promise: nil)
         other.embeddedEventLoop.run()
-        #expect(connection.send("CLIENT LIST") == connection.send("CLIENT INFO"))
+        // The age follows the system's clock, so it can differ between two replies, and their lengths with it.
+        let replies = ["CLIENT LIST", "CLIENT INFO"].map {
+            connection.send($0).replacing(#/^\$\d+| age=\d+/#, with: "")
+        }
+        #expect(replies[0] == replies[1])
     }
 
     @Test func `connections and errors are reported, and commands that succeed are not`() throws {

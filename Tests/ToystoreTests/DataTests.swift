@@ -65,7 +65,9 @@ struct DataTests {
                     #expect(try await node.get("key\(number)").values.map(\.text) == ["value\(number)"])
                 }
             }
-            let status = try await nodes[1].status()
+            // A status leaves out the figures of a member that does not answer within a second.
+            var status = try await nodes[1].status()
+            while !status.members.allSatisfy(\.answered) { status = try await nodes[1].status() }
             #expect(status.members.map(\.state) == ["up", "up", "up"])
             #expect(status.members.map(\.keys) == [30, 30, 30])
         }
@@ -109,7 +111,7 @@ struct DataTests {
         try await withNodes(1) { nodes in
             let node = nodes[0]
             let write = await failure { () async throws(ClientFailure) in
-                try await node.put("v", for: "k", options: RequestOptions(write: .count(2), timeout: .seconds(1)))
+                try await node.put("v", for: "k", options: RequestOptions(write: .count(2), timeout: .seconds(30)))
             }
             #expect(write == .failed(.unattainable(.w, required: 2, replicas: 1)))
             #expect(try await node.get("k").values.isEmpty)

@@ -145,9 +145,20 @@ struct LifecycleTests {
     @Test("A service group runs a node, and stops it")
     func service() async throws {
         let node = try await ToystoreNode.start(.inMemory(), logger: quiet)
-        let group = ServiceGroup(services: [node], logger: quiet)
+        struct Witness: Service {
+            let report: AsyncStream<Void>.Continuation
+
+            func run() async throws {
+                report.finish()
+                try await gracefulShutdown()
+            }
+        }
+        let (start, report) = AsyncStream.makeStream(of: Void.self)
+        let group = ServiceGroup(services: [node, Witness(report: report)], logger: quiet)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
             tasks.addTask { try await group.run() }
+            // A group that is shut down before it runs never runs its services.
+            for await _ in start {}
             try await node.put("v", for: "k")
             await group.triggerGracefulShutdown()
             try await tasks.waitForAll()

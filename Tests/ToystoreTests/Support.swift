@@ -6,7 +6,7 @@ import Toystore
 
 let quiet = Logger(label: "toystore.test", factory: { _ in SwiftLogNoOpLogHandler() })
 
-/// Runs a test with nodes in memory that form one cluster, once each serves its share.
+/// Runs a test with nodes in memory that form one cluster, once each serves its share, and knows that all do.
 func withNodes(_ count: Int, _ body: ([ToystoreNode]) async throws -> Void) async throws {
     var nodes: [ToystoreNode] = []
     do {
@@ -18,6 +18,11 @@ func withNodes(_ count: Int, _ body: ([ToystoreNode]) async throws -> Void) asyn
         }
         for node in nodes {
             try await node.whenServing()
+        }
+        for node in nodes {
+            while try await node.status().members.count(where: { $0.state == "up" }) < count {
+                try await Task.sleep(for: .milliseconds(5))
+            }
         }
         try await body(nodes)
     } catch {

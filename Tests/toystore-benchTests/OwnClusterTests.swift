@@ -18,7 +18,7 @@ struct OwnClusterTests {
         defer { try? FileManager.default.removeItem(at: place) }
         let histogram = place.appendingPathComponent("latency.hgrm")
         let command = try LoadCommand.parse([
-            "--duration", "1s", "--warmup", "100ms", "--keys", "300", "--durability", "none", "--data-dir", place.path,
+            "--duration", "3s", "--warmup", "100ms", "--keys", "300", "--durability", "none", "--data-dir", place.path,
             "--connections", "6", "--in-flight", "4", "--histogram", histogram.path,
         ])
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }

@@ -45,13 +45,13 @@ import Testing
     @Test(.timeLimit(.minutes(2)))
     func `a load uses only the keys that were written in time, and says so`() async throws {
         let command = try LoadCommand.parse([
-            "--nodes", "1", "--engine", "memory", "--mix", "get", "--duration", "1s", "--warmup", "0", "--keys",
+            "--nodes", "1", "--engine", "memory", "--mix", "get", "--duration", "3s", "--warmup", "0", "--keys",
             "100000000", "--connections", "2", "--threads", "2", "--in-flight", "2",
         ])
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let cluster = try await OwnCluster.start(command.nodes, valueByteCount: 100, logger: logger)
         var plan = command.plan(targets: cluster.endpoints)
-        plan.writingLimit = .seconds(1)
+        plan.writingLimit = .seconds(3)
         let (report, _) = try await command.measure(plan, on: cluster, logger: logger)
         await cluster.stop()
 
