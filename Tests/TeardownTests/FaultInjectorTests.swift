@@ -164,9 +164,12 @@ import Testing
             """
         try await ShellCluster.run(script) { cluster in
             var second = fault(.rot, [0], 6, milliseconds: 10)
-            (second.number, second.begin) = (1, 1_000_000_000)
-            let injector = FaultInjector([fault(.rot, [0], 5, milliseconds: 10), second], on: cluster.bed)
-            await injector.run(for: .milliseconds(1500))
+            second.number = 1
+            let injector = FaultInjector([fault(.rot, [0], 5, milliseconds: 10)], on: cluster.bed)
+            await injector.run(for: .zero)
+            // The second fault would be left out if the first had not ended.
+            await cluster.wait { cluster.faults.count == 2 }
+            try await injector.flipBits(second)
             try await injector.end()
             #expect(await injector.losses == (1, true))
             #expect(cluster.faults.count == 4)
@@ -211,6 +214,7 @@ import Testing
             let first = fault(.fewDescriptors, milliseconds: 60_000)
             let injector = FaultInjector([first, second], on: cluster.bed)
             await injector.run(for: .milliseconds(500))
+            await cluster.wait { cluster.faults.count > 0 }
             try await injector.end()
             #expect(cluster.faults.count == 2)
         }
@@ -264,6 +268,7 @@ import Testing
             second.number = 1
             let injector = FaultInjector([fault(.join), second], on: cluster.bed)
             await injector.run(for: .milliseconds(100))
+            await cluster.wait { cluster.faults.count > 0 }
             try await injector.end()
             #expect(cluster.faults.count == 1)
             #expect(cluster.faults.first?.text.contains("join is skipped") == true)

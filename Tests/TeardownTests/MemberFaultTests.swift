@@ -30,7 +30,8 @@ import Testing
             let plan = [fault(.leave, [1]), fault(.kill, [1], begin: 200)]
             let injector = FaultInjector(plan, on: cluster.bed)
             await injector.run(for: .milliseconds(300))
-            await cluster.wait { cluster.lives.last == "n2 started 2" }
+            // The departure has begun, and the kill has begun and ended.
+            await cluster.wait { cluster.faults.count == 3 && cluster.lives.last == "n2 started 2" }
             await allowToLeave(1, in: cluster)
             await cluster.wait { cluster.lives.last == "n2 ended" }
             try await injector.end()

@@ -68,6 +68,7 @@ import Testing
         #expect(client.send("request") == 0)
         #expect(server.receive() == "request")
         network.setRules(.none, from: clients, to: 1)
+        receiver.setLimit(10_000)
         #expect(sender.send("hello") == 0)
         #expect(receiver.receive() == "hello")
     }
