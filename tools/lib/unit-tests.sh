@@ -25,19 +25,26 @@ unit_tests() {
     [[ $status == "$none_matches" && -n ${may_be_none-} ]] || return "$status"
 }
 
-# Tests with sockets, processes and real deadlines. They run one after another, and only beside work that gives way to
-# them, because they would miss their deadlines. Those of Teardown whose names begin with Run only simulate processes.
-outside='^((RPCTests|ClusterClientTests|NodeHTTPAPITests|NodeRuntimeTests|ClusterLoadGeneratorTests|ToystoreTests'
-outside+='|HTTPServingTests|NodeDaemonTests|ExamplesTests|toystore[A-Za-z_]*Tests)\.|TeardownTests\.(?!Run))'
+# Tests with sockets, processes, threads and real deadlines. They run one after another, and only beside work that gives
+# way to them, because they would miss their deadlines: among parallel tests, each `await` waits until all that are
+# ready to run have had a thread. Those of Teardown whose names begin with Run only simulate processes, except the
+# conductor's.
+outside='^((RPC|ClusterClient|NodeHTTPAPI|NodeRuntime|ClusterLoadGenerator|Toystore|HTTPServing|NodeDaemon|Examples'
+outside+='|GossipNetwork|AsyncCoordinator|AsyncNodeService|ArchivePlaces|ConnectionAdmission|PosixDisk|ProcessOutput'
+outside+='|toystore[A-Za-z_]*)Tests\.|RedisScriptsTests\.ScriptMemoryTests|TeardownTests\.(?!Run(?!Conductor)))'
 # The pure layers and the simulators have no real deadlines, so their tests can wait for a processor for any time.
 pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')ClusterSimulator|ModelChecker)Tests\."
+
+# These run one stage of the tests of a build. Each test is in exactly one.
+tests_of_pure_modules() { unit_tests "$1" --parallel --filter "$pure"; }
+tests_without_sockets() { unit_tests "$1" --parallel --skip "$pure|$outside"; }
+tests_with_sockets() { unit_tests "$1" --no-parallel --filter "$outside"; }
 
 # unit_stages BUILD: runs all tests that were linked. Those of the pure modules use the time in which the others wait.
 unit_stages() {
     local name="$1 tests"
-    begin pure when_idle once "$name of pure modules" unit_tests "$1" --parallel --filter "$pure"
-    stage "$name without sockets" "$test_advice" \
-        once "$name without sockets" unit_tests "$1" --parallel --skip "$pure|$outside"
-    stage "$name with sockets" "$test_advice" once "$name with sockets" unit_tests "$1" --no-parallel --filter "$outside"
+    begin pure when_idle once "$name of pure modules" tests_of_pure_modules "$1"
+    stage "$name without sockets" "$test_advice" once "$name without sockets" tests_without_sockets "$1"
+    stage "$name with sockets" "$test_advice" once "$name with sockets" tests_with_sockets "$1"
     stage "$name of pure modules" "$test_advice" finish pure
 }
