@@ -68,7 +68,7 @@ final class HostSocket {
     }
 
     func accept() throws -> HostSocket {
-        let connection = Glibc.accept(descriptor, nil, nil)
+        let connection = uninterrupted { Glibc.accept(descriptor, nil, nil) }
         try #require(connection >= 0)
         let socket = HostSocket(descriptor: connection)
         socket.setLimit(10_000)
@@ -83,7 +83,7 @@ final class HostSocket {
     /// Returns the next message, or `nil` after the time limit or an error, which is then in `errno`.
     func receive() -> String? {
         var buffer = [UInt8](repeating: 0, count: 2000)
-        let count = recv(descriptor, &buffer, buffer.count, 0)
+        let count = uninterrupted { recv(descriptor, &buffer, buffer.count, 0) }
         return count < 0 ? nil : String(decoding: buffer[..<count], as: UTF8.self)
     }
 
@@ -99,5 +99,14 @@ final class HostSocket {
                 body($0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
         }
+    }
+}
+
+/// Makes a system call, and resumes it if a signal interrupts it. Linux does not resume the calls of a socket with a
+/// time limit, not even after the process was only stopped and continued (signal(7)).
+func uninterrupted<Result: SignedInteger>(_ call: () -> Result) -> Result {
+    while true {
+        let result = call()
+        if result >= 0 || errno != EINTR { return result }
     }
 }

@@ -28,7 +28,9 @@ import Testing
 
         /// Returns the next packet, or an empty array if the switch has ended.
         func receive() -> [UInt8] {
-            [UInt8](unsafeUninitializedCapacity: 2000) { $1 = max(read(descriptor, $0.baseAddress, $0.count), 0) }
+            var bytes = [UInt8](repeating: 0, count: 2000)
+            let count = uninterrupted { read(descriptor, &bytes, bytes.count) }
+            return Array(bytes.prefix(max(count, 0)))
         }
     }
 
