@@ -7,11 +7,11 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib/archive.sh"
 cluster_options+=(--max-value-size 7MiB)
 start_cluster 3 0
 
-# digest [PREFIX]: prints the name of each key after the prefix, the number of its values, and their checksum in order.
+# digest PREFIX: prints the name of each key after the prefix, the number of its values, and their checksum in order.
 digest() {
     local key
     for key in large many; do
-        "$toystore" export --prefix "${1-}$key" - 2>errors | jq -r 'select(.key).values[].value' >values
+        "$toystore" export --prefix "$1$key" - 2>errors | jq -r 'select(.key).values[].value' >values
         echo "$key $(wc -l <values) $(cksum <values)"
     done
 }
@@ -38,7 +38,7 @@ done
 for index in 1 2 3; do serve "$index" "${cluster_options[@]}" --archive archive --archive-every 1s; done
 settle
 for key in large many; do eventually curl -sf -o /dev/null "$(url 1)/v1/kv/$key?r=all"; done
-digest >expected
+digest '' >expected
 [[ $(cut -d ' ' -f 2 expected | xargs) == '3 300' ]] || fail "the keys lack siblings" expected
 succeeds "$toystore" backup backup
 succeeds "$toystore" export keys.jsonl

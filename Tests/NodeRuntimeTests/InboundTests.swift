@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeCore
+import NodeGate
 import RPC
 import RedisCommands
 import Ring
@@ -127,6 +128,17 @@ struct InboundTests {
             while try await client.failure(.group, payload) == busy {}
             let afterAnswer = try await client.failure(.group, payload)
             #expect(afterAnswer == nil)
+        }
+    }
+
+    @Test(arguments: [FrameKind.backup, .apply])
+    func `a large frame of a client that may not restore is refused before it is decoded`(kind: FrameKind) async throws
+    {
+        let policy: Gate.Policy = { operation, _ in operation.kind == .restore ? .unsupported("it is forbidden") : nil }
+        try await withClient(configure: { $0.policy = policy }) { _, client in
+            let failure = try await client.failure(kind, ByteBuffer(repeating: 0xff, count: 17 << 20))
+            #expect(String(describing: failure).contains("it is forbidden"))
+            try await expect(nil, get, client)
         }
     }
 

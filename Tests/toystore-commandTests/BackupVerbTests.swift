@@ -340,6 +340,27 @@ import Testing
         }
     }
 
+    @Test(arguments: [(1, RequestFailure.tooLarge(limit: 1)), (2, .tooManySiblings(limit: 1))])
+    func `a restore as writes merges the values that a put cannot add, as later writes`(
+        number: Int, failure: RequestFailure
+    ) async throws {
+        try await withClient { node, client in
+            node.fail(write: number, with: (failure, false))
+            node.answerBackups { $0.last == .describe ? Self.cluster() : .done }
+            var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
+            rewrite.links = try await MemberLinks(through: client, of: node.endpoints, timeout: .seconds(30))
+            try await rewrite.write([Self.cart])
+            await rewrite.links?.close()
+            guard case .merge(let entries, nil) = node.backupOperations.last else { throw CancellationError() }
+            let put: [StoredValue] = try await client.get("cart").values
+            let merged: [Sibling] = entries[0].object.siblings
+            #expect(merged.map(\.content) == Self.cart.object.siblings.dropFirst(number - 1).map(\.content))
+            let times: [HybridTimestamp] = put.map(\.written) + merged.map(\.timestamp)
+            #expect(times.count == 3 && times == Set(times).sorted() && rewrite.written == 1)
+            #expect(!merged.contains { Self.cart.object.context.contains($0.dot) })
+        }
+    }
+
     /// Returns what a read finds after a restore as writes of concurrent writes, the oldest first.
     private func rewritten(_ contents: Sibling.Content...) async throws -> ReadResult? {
         var entry = TransferEntry(key: ByteBuffer(string: "k"), object: Object())
