@@ -39,7 +39,9 @@ for record in "$root"/Tests/EarlierReleases/{archives-*,*/archives}.tar.gz; do
     open standby
     prints promote resp 7402 'GET kept'
     succeeds holds ".point >= $point" "$toystore" promote --archive plain
-    [[ $record != *archives-[2-9]* ]] || grep -q '"streamsOff":\["copy"\]' out || fail "the stream is not named" out
+    # Only a standby's record of format 2 has the tables with streams.
+    [[ $record == */archives-1.* || $record == */0.6/* ]] || grep -q '"streamsOff":\["copy"\]' out ||
+        fail "the stream is not named" out
     groups change check
     prints '^first third \$-1$' resp 7402 'MGET kept changed deleted'
     kill_now "$node"

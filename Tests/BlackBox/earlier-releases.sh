@@ -2,7 +2,7 @@
 # runs: ci
 # What tools/record-release has had a release write can be read whole: a data directory after a clean stop and after a
 # kill, a backup and an export. A member delivers the hints in its directory. From 0.5 on, there are also a table and
-# an atomic database.
+# an atomic database, and from 0.7 on a store with unindexed drops and a trigger that belongs to a token.
 # shellcheck source=tools/lib/install.sh
 source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
 require_packages python3 || exit 1
@@ -92,6 +92,25 @@ for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
         stop "$pid"
     done
     echo "so are its table and its atomic database"
+
+    [[ $release == */0.[56] ]] && continue
+    subject=${release##*/}/with-drops
+    # The second start has to find the drops in the log.
+    for _ in 1 2; do
+        open with-drops
+        { counts keys 45 && counts tombstones 0; } || fail "$subject has other keys than were left" "$folder/out"
+        stop "$pid"
+        rm -f "$data"/with-drops/store/*.checkpoint
+    done
+
+    subject=${release##*/}/with-claim
+    open with-claim --secret-file "$data/claims/secret"
+    removal=(trigger mailer --table orders --remove --tls-ca "$data/claims/ca.pem" --token-file)
+    "$toystore" "${removal[@]}" "$data/claims/reader" >"$folder/out" 2>&1
+    grep -q 'the token creator has created' "$folder/out" || fail "$subject has lost a trigger's creator" "$folder/out"
+    run "${removal[@]}" "$data/claims/creator"
+    stop "$pid"
+    echo "its dropped keys stay away, and its trigger belongs to its creator"
 done
 
 # Objects of format 2, the flag in the identity, and a manifest of version 2.

@@ -146,7 +146,7 @@ def without(name, port):
     return server.server_address[1]
 
 
-with gzip.open(Path(__file__).parents[2] / "EarlierReleases/0.6/promises.txt.gz", "rt") as lines:
+with gzip.open(Path(__file__).parents[2] / "EarlierReleases/0.7/promises.txt.gz", "rt") as lines:
     released = [Promise.parse(line.rstrip("\n")) for line in lines]
 for scope, offered, missing in [
     ("atomic Redis", ports.commands(without(b"blmove", base_port + 3)), "BLMOVE"),

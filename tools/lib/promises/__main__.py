@@ -27,6 +27,8 @@ others = [
 ]
 if not arguments.releases:
     libraries = {each for names in products.values() for each in names} & set(modules)
+    # A library may re-export the types of a module that is not a product.
+    libraries |= {name.partition(".")[0] for each in libraries for name in api.exported(each)} & set(modules)
     print(*sorted({str(each) for each in others + [p for name in libraries for p in api.promises(name)]}), sep="\n")
 
 broken = []

@@ -19,8 +19,12 @@ def promises(folder: Path) -> Iterator[Promise]:
         command = json.loads(subprocess.check_output([folder / program, "--experimental-dump-help"]))["command"]
         yield from (Promise(program, text) for text in usage(command, program))
         if program == "toystore-node":
-            keys = [each["preferredName"]["name"] for each in command["arguments"] if each["kind"] == "option"]
-            yield from (Promise(program, text) for text in settings(folder / program, keys))
+            options = [each for each in command["arguments"] if each["kind"] == "option"]
+            keys = [each["preferredName"]["name"] for each in options]
+            # A node may refuse two names of one setting together.
+            aliases = [name["name"] for each in options for name in each["names"] if name != each["preferredName"]]
+            for names in (keys, aliases):
+                yield from (Promise(program, text) for text in settings(folder / program, names))
 
 
 def usage(command: dict[str, Any], name: str) -> Iterator[str]:
