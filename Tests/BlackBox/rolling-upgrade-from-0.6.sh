@@ -2,7 +2,8 @@
 # runs: alone
 # Three nodes of release 0.6 are upgraded one after another, under the loads of rolling-upgrade-from-0.5.sh. Meanwhile
 # they archive, and a standby, a follower and a trigger of 0.6 go on. Then the standby is upgraded, and promoted.
-version=0.6
+# With RELEASE=0.7, all of these are of that release.
+version=${RELEASE:-0.6}
 # shellcheck source=Tests/BlackBox/lib/upgrade.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/upgrade.sh"
 streams=("$venv/bin/python" "$root/Tests/BlackBox/tables/triggers.py")
@@ -26,9 +27,20 @@ is_followed() {
     eventually holds ".standby.point >= $point" at 4 "$new/toystore" status --check
 }
 
+# A member of 0.7 coordinates the puts that it receives, until it knows of a later release.
+puts_race() {
+    local index
+    for index in 1 2 3; do
+        eventually holds "any(.members[]; .version | startswith(\"$version.\") | not)" at "$index" "$new/toystore" status
+    done
+    python3 -B "$root/Tests/BlackBox/racing-writes/everywhere.py" 127.0.0.1:{"${ports[1]}","${ports[2]}","${ports[3]}"} ||
+        fail "racing puts have wrong results in a mixed cluster"
+}
+
 for index in 1 2 3; do
     upgrade "$index"
     is_followed "$index"
+    [[ $version == 0.6 ]] || ((index == 3)) || puts_race
 done
 end_loads
 prints '^item-1 item-2 item-3$' jq -rs '[.[].Records[].dynamodb.Keys.id.S] | unique | join(" ")' events
