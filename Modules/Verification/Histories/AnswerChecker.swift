@@ -97,6 +97,7 @@ package struct AnswerChecker: Sendable {
             }
         }
         return checkConcurrent(shown, object, history.keys[key])
+            ?? checkReaders(of: shown, object, history.keys[key])
             ?? checkCauses(shown, object, history.keys[key])
             ?? (operation.options.sloppy ? nil : checkRegular(object.context, operation, history))
             ?? checkSession(object.context, operation, history)
@@ -182,6 +183,22 @@ package struct AnswerChecker: Sendable {
                     "write \(number) replaced write \(one), a copy knows of both, and shows write \(one)",
                     key: key.name, writes: [one, number])
             }
+        }
+        return nil
+    }
+
+    /// Checks that the siblings have not replaced a write whose client had read all of them.
+    private func checkReaders(of shown: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
+        guard let last = shown.max(), shown.count == object.siblings.count else { return nil }
+        let majoritiesMeet: Bool = plainWritesReplace && isRegular && keepsSessions
+        for number in key.writes.indices.dropFirst(last + 1) {
+            guard shown.allSatisfy({ key.writes[number].isAfter($0, isRegular: majoritiesMeet) }),
+                let dot = key.writes[number].dot, object.context.contains(dot)
+            else { continue }
+            return Violation(
+                .readersWritesLast,
+                "\(Story.name(ofWrites: shown.sorted())) replaced write \(number), whose client had read that",
+                key: key.name, writes: shown + [number])
         }
         return nil
     }

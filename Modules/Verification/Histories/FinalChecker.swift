@@ -67,7 +67,8 @@ package struct FinalChecker: Sendable {
     }
 
     /// Whether the write was replaced: by a write whose client had seen it, or by a blind write that may have come
-    /// later. Any write may replace a delete or an expired value, to stay within the limits.
+    /// later, and that its client had not seen. Any write may replace a delete or an expired value, to stay within the
+    /// limits.
     private func isReplaced(_ number: Int, _ key: KeyHistory, _ context: CausalContext) -> Bool {
         // Later writes first, because it was nearly always one of the next.
         key.writes.indices[(number + 1)...].contains { hasReplaced(number, by: $0, key, context) }
@@ -86,5 +87,6 @@ package struct FinalChecker: Sendable {
         return key.writes[other].past.contains(number)
             || key.writes[number].dot.map { key.writes[other].unnamed.contains($0) } ?? false
             || key.writes[other].isBlind && key.writes[other].ended > key.writes[number].began
+                && !key.writes[number].past.contains(other)
     }
 }

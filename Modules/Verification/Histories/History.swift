@@ -38,6 +38,8 @@ package struct Operation: Sendable {
     package var outcome = Outcome.pending
     /// For a read: the numbers of the writes that it showed.
     package var shown: [Int] = []
+    /// For a read: whether clients could not agree on its value (`Object.isAmbiguous`).
+    var isAmbiguous: Bool = false
     /// For a read: the strict writes that it must find, because enough replicas had acknowledged them before it began.
     var settled: CausalContext?
     /// For a strict read of a majority: the writes that it must not show (``KeyHistory/overwritten``).
@@ -65,6 +67,8 @@ package struct Write: Sendable {
     /// For a strict write to a majority without a context: such writes, with or without one, that had been acknowledged
     /// before it began.
     var replaces: CausalContext?
+    /// For such a write: the writes that its client had found with strict reads of a majority.
+    var follows: WriteSet = WriteSet()
     /// For a set: its elements.
     let elements: WriteSet
     package let began: Int64
@@ -94,6 +98,12 @@ package struct Write: Sendable {
     /// Whether it was seen under two dots. Then a write that has seen one of them need not have replaced the other.
     var isRepeated: Bool { otherDot != nil }
 
+    /// Returns whether its client had read a write, so that this write must not lose to it. Without a context, that
+    /// takes majorities, which a *loss* ends (``AnswerChecker/isRegular``).
+    func isAfter(_ write: Int, isRegular: Bool) -> Bool {
+        past.contains(write) || isRegular && outcome == .done && follows.contains(write)
+    }
+
     /// Returns whether a context has one of its dots, or may have it because none is known.
     func mayBe(in context: CausalContext) -> Bool {
         (dot.map(context.contains) ?? true) || (otherDot.map(context.contains) ?? false)
@@ -116,6 +126,8 @@ package enum KeyModel: String, Sendable {
     case sloppySession
     /// Written strictly and without a context whenever a node stops or starts.
     case swept
+    /// Read and written by the racers (``RaceOptions``).
+    case raced
 
     /// The models of the keys that all clients read.
     static let visited: [KeyModel] = [.register, .set, .singleWriter]

@@ -23,7 +23,7 @@ public struct Invariant: Hashable, Sendable, CustomStringConvertible {
         .causesAreKnown, .preconditionsHold, .bounded, .valuesEndInTime, .readsRegular, .monotonicReads,
         .readYourWrites, .writesFollowReads, .monotonicWrites, .plainWritesReplace, .linearizable,
         .acknowledgedIsPresent, .survivesLoss, .atomicsAreLinearizable, .orderIsDecided, .atomicDotsUnique,
-        .healthyCallsSucceed,
+        .healthyCallsSucceed, .readersWritesLast, .healthyKeysAreRegisters,
     ]
 }
 
@@ -36,6 +36,12 @@ extension Invariant {
     package static let siblingsConcurrent = Invariant("siblingsConcurrent", "no sibling had seen another")
     package static let overwrittenStaysGone = Invariant(
         "overwrittenStaysGone", "nothing that was deleted or overwritten comes back")
+    package static let readersWritesLast: Invariant = Invariant(
+        "readersWritesLast", "a write never replaces one whose client had read it")
+    package static let healthyKeysAreRegisters: Invariant = Invariant(
+        "healthyKeysAreRegisters",
+        "in a cluster without faults, a key that gets no contexts is one linearizable register at the default quorums, "
+            + "and no request for it fails")
     package static let causesAreKnown = Invariant(
         "causesAreKnown", "an object that shows a write knows all that the writer had seen of the key")
     package static let preconditionsHold = Invariant(
@@ -70,7 +76,7 @@ extension Invariant {
     package static let atomicsAreLinearizable = Invariant(
         "atomicsAreLinearizable", "the atomic operations and strict reads of a key are linearizable")
     package static let orderIsDecided = Invariant(
-        "orderIsDecided", "the search for an order of a key's atomic operations ends within its limit")
+        "orderIsDecided", "the search for an order of a key's requests ends within its limit")
     package static let atomicDotsUnique = Invariant(
         "atomicDotsUnique", "each write of an atomic operation has a dot of its own")
     package static let healthyCallsSucceed = Invariant(

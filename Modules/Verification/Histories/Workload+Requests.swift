@@ -8,7 +8,7 @@ extension Workload {
         var result = RequestOptions()
         result.timeout = options.timeout
         result.sloppy = options.sloppy && !strict
-        if sessionKeys.contains(key) {
+        if sessionKeys.contains(key) || history.keys[key].model == .raced && options.races.isPlain {
             result.read = .quorum
             result.write = .quorum
             result.sloppy = !strict
@@ -48,7 +48,9 @@ extension Workload {
         }
         history.operations[number].settled = history.keys[key].settled(
             meeting: (options.read ?? .quorum).resolved(owners: replicas), of: replicas)
-        cluster.submit(.get(GetRequest(key: history.keys[key].key, options: options)), operation: number, to: node)
+        var request: GetRequest = GetRequest(key: history.keys[key].key, options: options)
+        request.isStrictForRegisters = drawRedisForm(for: client)
+        cluster.submit(.get(request), operation: number, to: node)
     }
 
     mutating func write(
@@ -106,6 +108,12 @@ extension Workload {
         if isBlind, [.none, .present].contains(precondition), options.isMajorityWrite(of: replicas) {
             history.keys[key].writes[number].replaces = history.keys[key].settled(
                 meeting: QuorumSize.quorum.resolved(owners: replicas), of: replicas)
+            history.keys[key].writes[number].follows = clients[client].knowledge[key].strictlyRead
+        }
+        if isDelete, isBlind, drawRedisForm(for: client) {
+            let deletion: AtomicOrPlain = AtomicOrPlain(AtomicCommand(Self.del, on: history.keys[key].key))
+            (clients[client].deletion, history.keys[key].writes[number].precondition) = (deletion, .present)
+            return cluster.submit(deletion.first, operation: operation, to: node)
         }
         let content: Sibling.Content = value.map { .value($0, contentType: "text/plain") } ?? .tombstone
         cluster.submit(
@@ -123,7 +131,7 @@ extension Workload {
     private mutating func drawConditions(
         of write: Int, _ key: Int, _ seeing: WriteContext, by client: Int, _ options: inout RequestOptions
     ) -> (Precondition, returnsObject: Bool) {
-        guard self.options.hasConditions else { return (.none, false) }
+        guard self.options.hasConditions, history.keys[key].model != .raced else { return (.none, false) }
         var generator = SeededGenerator(seed: seed ^ 0xc0_4d17 ^ UInt64(key) << 32 ^ UInt64(write) << 8)
         if generator.chance(1, in: 4) { options.primaryWrite = .one }
         if self.options.isDurable, generator.chance(1, in: 4) { options.durableWrite = options.write }
@@ -171,7 +179,7 @@ extension Workload {
                 kind: kind, key: key, client: client, node: node, life: cluster.life(of: node), options: options,
                 began: cluster.now))
         history.keys[key].operations.append(number)
-        clients[client].operation = number
+        (clients[client].operation, clients[client].deletion) = (number, nil)
         // Longer than the node's own deadline, so that a response in time is seen.
         cluster.setTimer(.giveUp(operation: number), after: self.options.timeout + 500_000_000)
         return number

@@ -26,10 +26,17 @@ extension Workload {
 
     /// Handles the response to a request.
     ///
-    /// Returns `false` if the client no longer waits for it. Then it is not a part of the history, and must not be
-    /// checked.
+    /// Returns `false` if the client no longer waits for it, or if it is only a step of a Redis `DEL`. Then it is not a
+    /// part of the history, and must not be checked.
     package mutating func handle(_ response: Response, to number: Int, in cluster: some ClusterUnderTest) -> Bool {
-        guard history.operations[number].outcome == .pending else { return false }
+        guard history.operations[number].outcome == .pending,
+            let final = continueDeletion(after: response, to: number, in: cluster)
+        else { return false }
+        record(final, to: number, in: cluster)
+        return final == response
+    }
+
+    private mutating func record(_ response: Response, to number: Int, in cluster: some ClusterUnderTest) {
         let operation = history.operations[number]
         let (client, key) = (operation.client, operation.key)
         let followUp = clients[client].followUp
@@ -57,6 +64,8 @@ extension Workload {
         }
         if followUp == .read, history.operations[number].outcome == .done {
             readElsewhere(client, key, in: cluster)
+        } else if followUp == .race {
+            react(to: history.operations[number], in: cluster)
         } else if followUp != .nothing, history.operations[number].outcome == .done,
             let node = anyNode(for: client, cluster)
         {
@@ -68,7 +77,6 @@ extension Workload {
         } else {
             pause(client, in: cluster)
         }
-        return true
     }
 
     private mutating func end(
@@ -145,6 +153,7 @@ extension Workload {
             count(.siblingsRead)
         }
         history.operations[number].shown = shown
+        history.operations[number].isAmbiguous = object.isAmbiguous
         history.keys[key].mostSiblings = max(history.keys[key].mostSiblings, object.siblings.count)
         // Counted for all reads; `AnswerChecker` reports them where they are violations.
         for (guarantee, _) in clients[client].knowledge[key].session.lacking(in: object.context) {
@@ -153,6 +162,7 @@ extension Workload {
         clients[client].knowledge[key].session.read.merge(object.context)
         if history.operations[number].options.isAtomicRead(of: replicas) {
             clients[client].knowledge[key].strictSession.read.merge(object.context)
+            for write in shown { clients[client].knowledge[key].strictlyRead.insert(write) }
         }
         guard history.keys[key].model != .singleWriter else { return }
         var known = clients[client].knowledge[key]

@@ -22,6 +22,8 @@ package struct Workload {
         var session = Session()
         /// What it has read and written with strict majorities.
         var strictSession = Session()
+        /// The writes that its strict reads of a majority have shown.
+        var strictlyRead: WriteSet = WriteSet()
         /// For session clients: the writes whose sessions it has joined.
         var followed = WriteSet()
     }
@@ -33,6 +35,8 @@ package struct Workload {
         case delete
         /// A session client reads the key again, at another node.
         case read
+        /// A racer replaces what it has read.
+        case race
     }
 
     struct Client {
@@ -47,6 +51,8 @@ package struct Workload {
         var turns = 0
         /// For session clients: the node that it asked last.
         var node: Int?
+        /// For racers: the Redis `DEL` that it waits for.
+        var deletion: AtomicOrPlain?
     }
 
     package let options: WorkloadOptions
@@ -87,6 +93,9 @@ package struct Workload {
         for index in 0..<options.unreadKeys {
             history.keys.append(KeyHistory(name: "unread-\(index)", model: .unread, hash: options.hash))
         }
+        for index in 0..<options.races.keys {
+            history.keys.append(KeyHistory(name: "raced-\(index)", model: .raced, hash: options.hash))
+        }
         for index in 0..<options.sweptKeys {
             history.keys.append(KeyHistory(name: "swept-\(index)", model: .swept, hash: options.hash))
         }
@@ -98,7 +107,8 @@ package struct Workload {
                 ))
         }
         let knowledge = Array(repeating: Knowledge(), count: history.keys.count)
-        let clientCount = options.clients + 1 + options.sessionClients + min(options.sweptKeys, 1)
+        let clientCount =
+            options.clients + 1 + options.sessionClients + min(options.sweptKeys, 1) + options.races.clients
         clients = Array(repeating: Client(knowledge: knowledge), count: clientCount)
         for client in clients.indices {
             clients[client].generator = SeededGenerator(seed: seed ^ UInt64(client) << 32)
@@ -153,6 +163,7 @@ package struct Workload {
             turnInSweep(client, in: cluster)
             return
         }
+        guard !racers.contains(client) else { return turnInRace(client, in: cluster) }
         guard !sessionClients.contains(client) else {
             turnInSession(client, in: cluster)
             return
@@ -185,13 +196,13 @@ package struct Workload {
             write(client, key, node, .seen(known.context ?? CausalContext()), past: known.past, strict: true, cluster)
         case .singleWriter:
             read(client, key, node, strict: clients[client].generator.chance(2, in: 3), cluster)
-        case .strictSession, .sloppySession, .swept:
+        case .strictSession, .sloppySession, .swept, .raced:
             preconditionFailure("client \(client) has drawn \(history.keys[key].name), a key of other clients")
         }
     }
 
     private mutating func anyKey(for client: Int) -> Int {
-        let count = history.keys.count - options.unreadKeys - options.sweptKeys - options.sessionKeys
+        let count = options.keysOfEachKind * options.models.count
         if options.unreadKeys > 0, clients[client].generator.chance(1, in: 8) || count == 0 {
             return count + Int(clients[client].generator.below(UInt64(options.unreadKeys)))
         }
@@ -247,6 +258,9 @@ package struct Workload {
     mutating func pause(_ client: Int, in cluster: some ClusterUnderTest) {
         guard !isStopped else { return }
         guard client != sweepingClient else { return cluster.setTimer(.turn(client: client), after: sweepPause) }
+        if racers.contains(client) {
+            return cluster.setTimer(.turn(client: client), after: racePause(of: client, at: cluster.now))
+        }
         let hurry = cluster.loadFactor * (sessionClients.contains(client) ? 4 : 1)
         let longest = max(options.pause * slowdown / hurry, 1_000_000)
         cluster.setTimer(.turn(client: client), after: clients[client].generator.logUniform(1_000_000...longest))

@@ -18,6 +18,8 @@ package struct WorkloadOptions: Sendable {
     package var sessionKeys = 0
     /// How many keys the sweeping client has (``Workload/Sweep``); without any, there is no such client.
     package var sweptKeys = 0
+    /// The racers, of which there are none by default.
+    package var races: RaceOptions = RaceOptions()
     /// The longest pause of a client after a response, in nanoseconds. The shortest is a millisecond. Each order of
     /// magnitude is equally likely, so requests come in bursts.
     package var pause: Int64 = 1_600_000_000

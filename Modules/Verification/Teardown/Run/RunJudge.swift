@@ -8,6 +8,11 @@ import StateMachines
 /// The same events give the same verdict, so a record is judged exactly as the run was. The checkers keep the whole
 /// history: some hundred bytes for each request.
 final class RunJudge {
+    /// The least time after which a node passes over a silent coordinator, in nanoseconds.
+    private static let coordinatorPatience: Int64 = 100_000_000
+    /// How long it then goes on avoiding that node, with a margin.
+    private static let avoidance: Int64 = 2_500_000_000
+
     private let cluster = EventCluster()
     private(set) var workload: Workload
     private(set) var atomic: AtomicJudge?
@@ -37,7 +42,12 @@ final class RunJudge {
 
     /// Creates the judge of a run that begins.
     init(_ run: RunDescription) {
-        workload = Workload(run.options.workload(for: run.uses), replicas: run.replicas, seed: run.options.seed)
+        var load: WorkloadOptions = run.options.workload(for: run.uses)
+        // Other systems do not promise what the racers check.
+        if run.plan.isEmpty, run.options.schedule == nil, run.system == ToystoreSystem.name {
+            (load.races.clients, load.races.keys) = (4, 32 + run.options.seconds / 2)
+        }
+        workload = Workload(load, replicas: run.replicas, seed: run.options.seed)
         workload.history.nameOfNode = { TestHost.name(of: $0) }
         audit = Audit(keyCount: workload.history.keys.count)
         faults = Disturbances(run.plan)
@@ -83,7 +93,7 @@ final class RunJudge {
     /// Checks the history as a whole. Call it when every key has been read, or when a record ends earlier.
     func finish() {
         guard violation == nil else { return }
-        if let violation = checkKeys() ?? checkLinearity() ?? atomic?.check() {
+        if let violation = checkKeys() ?? checkLinearity() ?? checkRaces() ?? atomic?.check() {
             tell(violation)
         }
     }
@@ -143,7 +153,7 @@ final class RunJudge {
         case .giveUp(let number) where number >= AtomicJudge.firstRequest:
             return try endAtomicCall(number, with: nil)
         case .turn(let client):
-            guard (0..<workload.sessionClients.upperBound).contains(client) else { throw MisplacedEvent() }
+            guard (0..<workload.racers.upperBound).contains(client) else { throw MisplacedEvent() }
             guard client != workload.auditor else { return readNext() }
             workload.handle(timer, in: cluster)
         case .giveUp(let number):
@@ -296,6 +306,24 @@ final class RunJudge {
             if let violation = LinearityChecker.check(key, workload.history.operations, options, until: firstLapse) {
                 return violation
             }
+        }
+        return nil
+    }
+
+    /// Checks the keys of the racers. A real machine can stall, and a node that seems silent is a fault. So the check
+    /// of a key ends with its first request near one that was slow enough for that, or was refused.
+    private func checkRaces() -> Violation? {
+        let operations: [Operation] = workload.history.operations
+        let stalls: [Operation] = operations.filter {
+            if case .busy = $0.failure { true } else { $0.ended - $0.began >= Self.coordinatorPatience }
+        }
+        for key in workload.history.keys where key.model == .raced {
+            let disturbed: Operation? = key.operations.lazy.map { operations[$0] }.first { request in
+                stalls.contains { $0.began <= request.ended && request.began - Self.avoidance <= $0.ended }
+            }
+            var checker: RegisterChecker = RegisterChecker()
+            checker.end = disturbed?.began ?? .max
+            if let violation = checker.check(key, operations) { return violation }
         }
         return nil
     }

@@ -25,7 +25,8 @@ package struct ToystoreSystem: SystemUnderTest {
                 + "--node"
     }
 
-    package var name: String { "toystore" }
+    static let name: String = "toystore"
+    package var name: String { Self.name }
     package var replicas: Int { 3 }
     package var uses: Set<KeyUse> { Set(KeyUse.allCases) }
 
