@@ -25,6 +25,8 @@ struct LoadDrill {
         var goodput: Double { Double(count) * 1e9 / Double(busyTime) }
     }
 
+    private static let polite: LoadedCluster.Habit = LoadedCluster.Habit(pause: 20_000_000)
+
     private let seed: UInt64
     private let flood: Flood
     private let tracer: ((String) -> Void)?
@@ -60,15 +62,10 @@ struct LoadDrill {
         return isEvenDrill || flood != .smallValues && flood != .hotKey ? 0 : 150_000_000
     }
 
-    /// Puts of one key that overlap take a second round trip, which would decide the latencies of distant replicas.
-    private var keyCount: UInt64 { flood == .distantReplicas ? 1 << 40 : 1000 }
-    private var politeHabit: LoadedCluster.Habit { LoadedCluster.Habit(keyCount: keyCount, pause: 20_000_000) }
-
     /// The habit of the greedy connections, and how many of them reach the peak.
     private var load: (habit: LoadedCluster.Habit, peak: Int) {
         switch flood {
-        case .smallValues, .tokens: (LoadedCluster.Habit(), 90)
-        case .distantReplicas: (LoadedCluster.Habit(keyCount: keyCount), 90)
+        case .smallValues, .tokens, .distantReplicas: (LoadedCluster.Habit(), 90)
         case .largeValues: (LoadedCluster.Habit(valueBytes: 128 << 10), 6)
         case .pipelines: (LoadedCluster.Habit(depth: 16), 6)
         case .hotKey: (LoadedCluster.Habit(keyCount: 1), 60)
@@ -116,7 +113,7 @@ struct LoadDrill {
         of connections: Int, for milliseconds: Int64, stalling stall: Int64 = 0, in cluster: LoadedCluster
     ) -> Phase {
         // Until it has paused six times, a connection cannot be told from the new ones of the flood.
-        let early: LoadedCluster.Tally? = stall > 0 ? cluster.connect(3, politeHabit) : nil
+        let early: LoadedCluster.Tally? = stall > 0 ? cluster.connect(3, Self.polite) : nil
         cluster.run(for: stall > 0 ? 500 : 0)
         let tenths: [Int] = flood == .tokens ? [1, 2, 3, 4] : [10]
         let greedy: [LoadedCluster.Tally] = tenths.enumerated().map { principal, tenths in
@@ -127,7 +124,7 @@ struct LoadDrill {
         // The window takes a moment to follow a step.
         cluster.run(for: connections > 0 ? 1000 : 0)
         let (before, began) = (greedy.map(\.latencies.count), cluster.busyTime)
-        let polite: LoadedCluster.Tally = early ?? cluster.connect(3, politeHabit)
+        let polite: LoadedCluster.Tally = early ?? cluster.connect(3, Self.polite)
         polite.latencies = []
         cluster.run(for: milliseconds)
         let counts: [Int] = zip(greedy, before).map { $0.latencies.count - $1 }
