@@ -1,5 +1,5 @@
 import PlantedBugs
-package import StateMachines
+import StateMachines
 
 extension Object {
     /// Applies a write to this copy, and returns its dot.
@@ -80,7 +80,7 @@ extension Object {
         let earlier = context.ending(with: dot)
         guard !write.context.descends(from: earlier) else { return nil }
         if PlantedBug.reportOmitsReplacedWrites.isPlanted { return Object(context: earlier, siblings: []) }
-        let later: [Dot] = siblings.map(\.dot).filter { $0.actor == dot.actor && $0 > dot }
+        let later: [Dot] = siblings.map(\.dot).filter { $0.isLater(than: dot) }
         // They overlap the write in time, so it may replace them if a context cannot leave them out.
         return Object(
             context: context.without(later, cloudLimit: CausalityLimits.client.cloud) ?? context, siblings: [])
@@ -100,12 +100,27 @@ extension Object {
         return Object(context: remaining, siblings: unknown)
     }
 
+    /// Returns whether the object knows a write, and another has taken its place.
+    package func hasReplaced(_ write: Dot) -> Bool { context.contains(write) && !siblings.contains { $0.dot == write } }
+
+    /// Returns whether only later writes of its own coordinator have taken the place of a write, apart from the
+    /// siblings that `other` knows. These began after it, so it has certainly had its turn.
+    package func isSuperseded(_ write: Dot, besides other: CausalContext = CausalContext()) -> Bool {
+        hasReplaced(write) && siblings.allSatisfy { $0.dot.isLater(than: write) || other.contains($0.dot) }
+    }
+
     /// Removes the siblings that a node has stamped before `timestamp`, in order to repeat its write of that time.
     ///
     /// These are the second dots of writes whose first dots that write had replaced. Without this, a burst of writes
-    /// at a stale coordinator would leave a sibling for each.
-    package mutating func removeRepeatedWrites(of node: NodeID, before timestamp: HybridTimestamp) {
-        changePlain { $0.siblings.removeAll { $0.dot.actor.node == node && $0.timestamp < timestamp } }
+    /// at a stale coordinator would leave a sibling for each. If the write is replaced here, values stay: after a clock
+    /// has gone back, one of them may be from a client that has read it.
+    package mutating func removeRepeatedWrites(before write: Dot, _ timestamp: HybridTimestamp) {
+        let isLive: Bool = siblings.contains { $0.dot == write }
+        changePlain { plain in
+            plain.siblings.removeAll {
+                $0.dot.actor.node == write.actor.node && $0.timestamp < timestamp && (isLive || $0.timestamp == .zero)
+            }
+        }
     }
 
     /// Returns whether `incoming` contains a dot of `actor` that is unknown to this copy, which is `actor`'s own. Then
@@ -113,4 +128,9 @@ extension Object {
     public func needsFreshEpoch(for actor: ActorID, incoming: CausalContext) -> Bool {
         incoming.highestCounter(of: actor) > context.highestCounter(of: actor)
     }
+}
+
+extension Dot {
+    /// Returns whether the same actor has issued this dot after another.
+    package func isLater(than other: Dot) -> Bool { actor == other.actor && counter > other.counter }
 }

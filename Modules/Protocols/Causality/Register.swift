@@ -132,10 +132,6 @@ extension Object {
 
     // MARK: -
 
-    private func hasReplaced(_ dot: Dot) -> Bool {
-        context.contains(dot) && !siblings.contains { $0.dot == dot }
-    }
-
     /// Returns the plain part with the vote's context, apart from the dot of the vote's own sibling.
     private static func fold(_ vote: Vote, into plain: Object) -> Object {
         guard let last = vote.sibling else { return plain }

@@ -6,6 +6,20 @@ extension GetCoordination {
     /// Whether the result is known, but too few replicas are known to have it.
     public var isWritingBack: Bool { phase == .writingBack }
 
+    /// Lets a sloppy get of a majority write back too, so that reads do not go back in time in a healthy cluster. It
+    /// never fails for that: it replies anyway if replicas fail, disagree or outlast the fallback timeout.
+    package mutating func writeBackIfHealthy() {
+        triesWriteBack =
+            isSloppy && 2 * requirement.holders > map.holders.count && map.holders == map.owners
+            && (map.owners - map.reachable).isEmpty && !PlantedBug.sloppyReadIsNotWrittenBack.isPlanted
+    }
+
+    /// Whether such a get has enough answers, all from holders, and too few of them have what they show together.
+    var needsHealthyWriteBack: Bool {
+        triesWriteBack && failed.isEmpty && (asked - map.holders).isEmpty && answerShortfall == nil
+            && (answered - staleReplicas()).count < requirement.holders
+    }
+
     /// Fixes the result once enough replicas have answered, and returns those to write it to before the reply.
     ///
     /// From then on, the reply waits for ``copyShortfall`` instead of ``answerShortfall``.

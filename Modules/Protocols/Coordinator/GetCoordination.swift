@@ -53,6 +53,8 @@ public struct GetCoordination: Sendable {
     let isSloppy: Bool
     private let reach: GetReach
     let writesBack: Bool
+    /// Whether it is a sloppy get that writes back for as long as no replica fails (``writeBackIfHealthy()``).
+    var triesWriteBack: Bool = false
 
     private var passedOver: PositionSet = []
     var asked: PositionSet = []
@@ -89,8 +91,8 @@ public struct GetCoordination: Sendable {
     /// - Parameters:
     ///   - isSloppy: Whether fallbacks count. A get without them is *strict*.
     ///   - writesBack: Whether a strict get replies only once enough replicas are known to have the result. Nodes do
-    ///     this; models of the counts alone turn it off. Sloppy gets never do it, because a copy at a fallback does not
-    ///     help the next read.
+    ///     this; models of the counts alone turn it off. It does not apply to sloppy gets, because a copy at a fallback
+    ///     does not help the next read.
     public init(
         map: ReplicaMap, requirement: QuorumRequirement, isSloppy: Bool, reach: GetReach = .everyHolder,
         writesBack: Bool = true
@@ -160,7 +162,7 @@ public struct GetCoordination: Sendable {
     public mutating func hedge() -> GetStep {
         switch phase {
         case .waiting: canHedge ? GetStep(ask: askReserve()) : GetStep()
-        case .writingBack: GetStep(writeBack: writeBackToAll())
+        case .writingBack: isSloppy ? replyWithoutWriteBack() : GetStep(writeBack: writeBackToAll())
         case .replied: GetStep()
         }
     }
@@ -213,7 +215,7 @@ public struct GetCoordination: Sendable {
             let silent = (outstanding & map.holders).count
             return GetStep(ask: askReserve() | askFallbacks(silent))
         case .writingBack:
-            return GetStep(writeBack: writeBackToAll())
+            return hedge()
         case .replied:
             return GetStep()
         }
@@ -225,7 +227,8 @@ public struct GetCoordination: Sendable {
         var step = GetStep(isFinished: true)
         if !hasReplied {
             hasReplied = true
-            step.reply = shortfall.map { .timeout(required: $0.required, available: $0.available) } ?? success
+            let lack: (required: Int, available: Int)? = isSloppy && result != nil ? nil : shortfall
+            step.reply = lack.map { .timeout(required: $0.required, available: $0.available) } ?? success
         }
         step.repair = replicasToRepair()
         return step
@@ -296,6 +299,9 @@ public struct GetCoordination: Sendable {
         var step = GetStep()
         if writesBack, phase == .waiting {
             step.writeBack = fixResult()
+        } else if phase == .waiting, needsHealthyWriteBack {
+            // The reserve may have the result already, so that a stale replica with a slow disk delays nothing.
+            (step.writeBack, step.ask) = (fixResult(), askReserve())
         }
         if !hasReplied {
             if let (required, available) = shortfall {
@@ -307,7 +313,8 @@ public struct GetCoordination: Sendable {
                     step.ask = askReserve()
                 } else if !isWaiting {
                     hasReplied = true
-                    step.reply = .unavailable(required: required, available: available)
+                    step.reply =
+                        isSloppy && result != nil ? success : .unavailable(required: required, available: available)
                 }
             } else {
                 hasReplied = true
@@ -318,6 +325,14 @@ public struct GetCoordination: Sendable {
             step.repair = replicasToRepair()
             step.isFinished = true
         }
+        return step
+    }
+
+    /// Ends the write-back of a sloppy get, because a replica is slow or disagrees.
+    private mutating func replyWithoutWriteBack() -> GetStep {
+        hasReplied = true
+        var step: GetStep = advance()
+        step.reply = success
         return step
     }
 

@@ -19,4 +19,8 @@ extension PlantedBug {
     package static var formerHoldersAreNotCounted: PlantedBug { PlantedBug() }
     /// A change of the expiry that has fallen back to a plain write repeats the old value over a later write.
     package static var expiryUndoesLaterWrite: PlantedBug { PlantedBug() }
+    /// A sloppy read returns a write that too few replicas have, although all of them answer.
+    package static var sloppyReadIsNotWrittenBack: PlantedBug { PlantedBug() }
+    /// A Redis `DEL` of a key that keeps changing ends with a tombstone beside the latest value.
+    package static var busyDeleteKeepsContext: PlantedBug { PlantedBug() }
 }

@@ -74,8 +74,8 @@ public struct PutCoordination: Sendable {
     private var acknowledged: PositionSet = []
     private var durable: PositionSet = []
     private var failed: PositionSet = []
-    /// An owner whose answer a success waits for, even if the counts are reached.
-    package var awaited: Int?
+    /// The replicas that have refused the write, because it is replaced there.
+    private var refused: PositionSet = []
 
     /// The owners and holders that are replaced, with their fallbacks, at most one pair for each replica. The
     /// coordinator can be a fallback.
@@ -90,12 +90,6 @@ public struct PutCoordination: Sendable {
     }
 
     private var outstanding: PositionSet { sent - acknowledged - failed }
-
-    /// Whether the ``awaited`` owner has yet to answer.
-    package var isAwaiting: Bool { awaited.map { !isPrepared || outstanding.contains($0) } ?? false }
-
-    /// Whether enough replicas have acknowledged.
-    package var hasCounts: Bool { isPrepared && shortfall == nil }
 
     /// The owners and holders that have not acknowledged or, while the object does not exist, those that
     /// cannot be reached.
@@ -162,10 +156,11 @@ public struct PutCoordination: Sendable {
         acknowledge(position, isDurable: true)
     }
 
-    /// Goes on without the answer of the ``awaited`` owner.
-    package mutating func stopAwaiting() -> PutStep {
-        awaited = nil
-        return advance()
+    /// Handles a replica at which the write is replaced already. It does not count, but needs neither a fallback nor a
+    /// hint.
+    package mutating func refuse(_ position: Int) -> PutStep {
+        if outstanding.contains(position) { refused.insert(position) }
+        return fail(position)
     }
 
     /// Handles a replica that cannot be reached, or has rejected the write.
@@ -215,7 +210,8 @@ public struct PutCoordination: Sendable {
     /// Replaces a replica with the next fallback. If the coordinator is a fallback itself it comes first, because it
     /// already has the object.
     private mutating func addFallback(for replica: Int) -> PositionSet {
-        guard isSloppy, isPrepared, map.replicas.contains(replica), replica != own, !acknowledged.contains(replica),
+        guard isSloppy, isPrepared, map.replicas.contains(replica), replica != own,
+            !(acknowledged | refused).contains(replica),
             !replacements.contains(where: { $0.replica == replica })
         else { return [] }
         if map.fallbacks.contains(own), !failed.contains(own), !replacements.contains(where: { $0.fallback == own }) {
@@ -278,7 +274,7 @@ public struct PutCoordination: Sendable {
                     hasReplied = true
                     step.reply = .unavailable(required: required, available: available, .unknown)
                 }
-            } else if !isAwaiting {
+            } else {
                 hasReplied = true
                 step.reply = .written
             }
@@ -297,7 +293,7 @@ public struct PutCoordination: Sendable {
     private func replicasToHint() -> PositionSet {
         if PlantedBug.missedWriteLeavesNoHint.isPlanted { return [] }
         guard isPrepared, map.owners.contains(own) else { return [] }
-        return map.replicas - represented - PositionSet(own)
+        return map.replicas - represented - refused - PositionSet(own)
     }
 
     private func merge(_ first: PutStep, _ second: PutStep) -> PutStep {

@@ -84,10 +84,12 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let balancedTables: Self = Self(rawValue: 1 << 33)
     /// Belongs to a cluster that has chosen to (``Membership/choosesBalancedTables``). The build does not add it.
     package static let choiceOfBalancedTables: Self = Self(rawValue: 1 << 34)
-    /// Puts far members last, and is a replica of puts that the receiving owner coordinates.
-    package static let shortestWays: Self = Self(rawValue: 1 << 35)
+    // No build may announce bit 35. While all members do, those of release 0.7 coordinate puts in place of their first
+    // owners, which can lose writes.
+    /// Announces when it begins or ceases to be far, and puts far members last.
+    package static let farMembers: Self = Self(rawValue: 1 << 36)
     /// Takes any object that a store can hold from a restore or a follower, whatever the limits of its clients are.
-    package static let largeRestores: Self = Self(rawValue: 1 << 39)
+    package static let largeRestores: Self = Self(rawValue: 1 << 37)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -100,7 +102,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .shortestWays, .largeRestores,
+        .triggerHealth, .balancedTables, .farMembers, .largeRestores,
     ]
 }
 

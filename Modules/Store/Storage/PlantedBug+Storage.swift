@@ -75,6 +75,8 @@ extension PlantedBug {
     package static var discardedPageReturns: PlantedBug { PlantedBug() }
     /// A store remembers too few bits of what it has discarded.
     package static var livePagePassesAsDiscarded: PlantedBug { PlantedBug() }
-    /// A replica reports an atomic write that has replaced a put, whose second write then replaces that in turn.
-    package static var secondWriteUndoesOperation: PlantedBug { PlantedBug() }
+    /// A replica reports a write that has replaced a put, whose second write then replaces that in turn.
+    package static var replacedWriteIsReported: PlantedBug { PlantedBug() }
+    /// A second write stores its value again, although a later write of the same coordinator has replaced the first.
+    package static var secondWriteRevivesValue: PlantedBug { PlantedBug() }
 }

@@ -72,7 +72,8 @@ import WireFormat
         (.nonVotingCopy(nil), .read), (.storedButUnseen(object), .write), (.coordinated(.absent, at: nil), .forward),
         (.tooLate(NodeTime(bootID: 1, instant: .zero)), .forward),
         (.farewell(NodeTime(bootID: 1, instant: .zero)), .none),
-        (.lacksRoom, .write), (.coordinated(.failed(.full("no", outcome: .notApplied)), at: nil), .forward),
+        (.replaced, .write), (.busy, .write), (.lacksRoom, .write),
+        (.coordinated(.failed(.full("no", outcome: .notApplied)), at: nil), .forward),
     ])
     func `a peer's response is read by its question`(response: PeerResponse, question: PeerResponse.Question) throws {
         var bytes = encoded { response.encode(into: &$0, isExtended: true) }

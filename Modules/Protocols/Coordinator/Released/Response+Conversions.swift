@@ -62,7 +62,7 @@ extension ReplicaResponse {
         case .tooLate(let time), .farewell(let time): self = .tooLate(time)
         case .time(let time): self = .time(time)
         case .differentView(let epoch): self = .differentView(epoch)
-        case .busy: self = .busy
+        case .busy, .replaced: self = .busy
         case .damaged: self = .damaged
         // A public request has no hash.
         case .failed, .lacksRoom, .same: self = .failed

@@ -75,4 +75,6 @@ extension ExtensionTag {
     static let sharedSettings: ExtensionTag = ExtensionTag(rawValue: 36)
     /// In the reply to a ``MembershipExchange``: the sender's `--evict-after`.
     static let evictAfter: ExtensionTag = ExtensionTag(rawValue: 37)
+    /// In the answer of a replica that is busy, without content: it has replaced the write already.
+    static let replaced: ExtensionTag = ExtensionTag(rawValue: 38)
 }

@@ -50,6 +50,7 @@ extension PeerResponse {
         ReplicaResponse(self).encode(into: &buffer, isExtended: isExtended)
         if isExtended, case .coordinated(.failed(let failure), _) = self { failure.encodeCode(into: &buffer) }
         if isExtended, case .lacksRoom = self { buffer.writeExtension(.lacksRoom) { _ in } }
+        if isExtended, case .replaced = self { buffer.writeExtension(.replaced) { _ in } }
     }
 
     package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
@@ -60,11 +61,14 @@ extension PeerResponse {
             return
         }
         var code: KeyFailure.Code?
-        let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code)
+        var isReplaced: Bool = false
+        let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code, isReplaced: &isReplaced)
         if let code, case .coordinated(.failed(let failure), let time) = response {
             self = .coordinated(.failed(KeyFailure(failure, code: code)), at: time)
         } else if code == .full, case .failed = response {
             self = .lacksRoom
+        } else if isReplaced {
+            self = .replaced
         } else {
             self.init(response, to: question)
         }

@@ -7,13 +7,13 @@ public struct ClientWrite: Sendable {
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
-        /// The same at an owner that is not the key's first, which refuses the write if the key has a register.
-        case outOfTurn
         /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
         case replica(Object)
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
         /// timestamp, so that it hides no later write.
-        case second(HybridTimestamp)
+        case second(after: Dot, HybridTimestamp)
+        /// The first stage, with a timestamp that is given.
+        case backdated(HybridTimestamp)
         /// The coordinator of a page's delete removes its copy without a tombstone, in place of the first stage.
         case discard
     }

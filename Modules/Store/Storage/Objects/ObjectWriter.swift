@@ -28,7 +28,6 @@ struct ObjectWriter {
         }
         var copy = try batch.localCopy(token: write.token, key: write.key)
         var object = copy.object ?? Object()
-        if case .outOfTurn = write.stage, object.hasRegister { return .refused(.busy) }
         if let recovered = write.recovered { object.merge(recovered) }
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
@@ -49,12 +48,10 @@ struct ObjectWriter {
         }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
         guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
-        if case .second(let first) = write.stage {
-            object.removeRepeatedWrites(of: epochs.actor, before: first)
-        }
+        guard let final = Self.repeating(write, in: &object) else { return .refused(.busy) }
         let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
         if let refusal = (isClosed ? .ofGroups : limits).makeRoom(
-            for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
+            for: final.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
         {
             return .refused(.overLimit(refusal))
         }
@@ -68,13 +65,40 @@ struct ObjectWriter {
         // So that the object is changed in place.
         copy.object = nil
         clock.comeBack(to: wall)
-        let timestamp = if case .second(let first) = write.stage { first } else { clock.now(wall: wall) }
+        let timestamp: HybridTimestamp =
+            switch final.stage {
+            case .second(_, let given), .backdated(let given): given
+            case .first, .replica, .discard: clock.now(wall: wall)
+            }
         let dot = object.write(
-            write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
+            final.content, expiry: final.expiry.time(from: wall), timestamp: timestamp,
             seeing: write.seeing, as: ActorID(node: epochs.actor, epoch: epoch))
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
         return .written(object: object, dot: dot)
+    }
+
+    /// Returns what a write becomes if it is a second one, and makes room for that.
+    ///
+    /// If later writes have replaced the first, its value must not come back. The reported dots are then replaced by a
+    /// tombstone that is older than any write, which no reader sees. Returns `nil` if a reported write has replaced
+    /// the first: a replica of release 0.7 or earlier reports those too.
+    private static func repeating(_ write: ClientWrite, in object: inout Object) -> ClientWrite? {
+        guard case .second(let first, let timestamp) = write.stage, case .seen(let seen) = write.seeing else {
+            return write
+        }
+        if object.hasReplaced(first), object.siblings.allSatisfy({ seen.contains($0.dot) }),
+            !PlantedBug.replacedWriteIsReported.isPlanted
+        {
+            return nil
+        }
+        // A vote hides the plain writes that it would replace, and may never be chosen.
+        let isOver: Bool = !object.hasRegister && object.isSuperseded(first, besides: seen)
+        object.removeRepeatedWrites(before: first, timestamp)
+        guard isOver, !PlantedBug.secondWriteRevivesValue.isPlanted else { return write }
+        var tombstone: ClientWrite = write
+        (tombstone.content, tombstone.expiry, tombstone.stage) = (.tombstone, .never, .backdated(.zero))
+        return tombstone
     }
 
     /// Returns whether a write replaces all values by a smaller one, and fits into the part of the reserve for deletes.
@@ -85,7 +109,7 @@ struct ObjectWriter {
     }
 
     /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
-    /// the write has not seen, the result is `storedButUnseen`.
+    /// the write has not seen, the result is `storedButUnseen`, or `tooLate` if the write is replaced here already.
     mutating func replicate(
         _ write: ClientWrite, as incoming: Object, wall: UInt64, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
@@ -95,12 +119,8 @@ struct ObjectWriter {
         let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
         guard let local = copy.object, let unseen = local.unseen(by: incoming), let dot = incoming.replacingWrite?.dot
         else { return merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch) }
-        // An atomic operation may have read the write and replaced it. A second write would undo that operation.
-        if local.hasRegister, local.context.contains(dot), !local.siblings.contains(where: { $0.dot == dot }),
-            !PlantedBug.secondWriteUndoesOperation.isPlanted
-        {
-            return .refused(.busy)
-        }
+        // A client or an atomic operation may have read the write and replaced it. A second write would undo that.
+        if local.hasReplaced(dot), !PlantedBug.replacedWriteIsReported.isPlanted { return .refused(.tooLate) }
         let result: PreparedOperation = merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
         guard case .accepted = result else { return result }
         return .storedButUnseen(unseen, by: dot)
