@@ -61,7 +61,7 @@ import Testing
 
         init() throws {
             var configuration = ShardConfiguration()
-            configuration.takesShortPaths = true
+            configuration.readsByHash = true
             shard = RequestShard(configuration: configuration, view: try view())
             read()
             handle(.loaded(own, .success(head)))
@@ -155,12 +155,12 @@ import Testing
 
     @Test(arguments: [true, false]) func `a hedge sends the hash too, and either answer counts`(isFirst: Bool) throws {
         let reader = try Reader()
-        let delay = reader.shard.hedge.delay
+        let delay = reader.shard.gets.hedge.delay
         reader.read()
         reader.handle(.matched(reader.own))
         let first = reader.other
         #expect(reader.handle(nil) == [.sendHash: 1] && reader.other.node != first.node)
-        #expect(reader.now.nanoseconds == delay && reader.shard.hedge.delay > delay)
+        #expect(reader.now.nanoseconds == delay && reader.shard.gets.hedge.delay > delay)
         reader.handle(.replicaResponse(isFirst ? first.call : reader.other.call, .same))
         #expect(reader.replies == [Self.found])
     }

@@ -287,14 +287,22 @@ import Testing
     }
 
     @Test func `a lease that counts from an old reading of the clock is longer by its age`() throws {
-        var sender = try Sender.make()
-        var leases: [Int64?] = []
-        for case .send(_, _, let call) in try sender.reportTime(sender.submit()) {
-            var effects = Effects<RequestEffect>()
-            for age in [10, 500] {
-                sender.shard.send(call.slot, at: sender.now.advanced(by: .milliseconds(age)), into: &effects)
+        let view = try Sender.make().shard.view
+        let request = PutRequest(key: ByteBuffer(string: "key"), content: .tombstone)
+        let put = ReceivedPut(
+            .plain(request), of: .client(1), under: view, began: .zero, deadline: .zero.advanced(by: .seconds(5)))
+        var work = ForwardWork(put: put, plan: ReplicaPlan(view: view, token: put.token, down: DownNodes()), current: 0)
+        var (clocks, leases) = (CoordinatorClocks(), [Int64?]())
+        clocks.record(NodeTime(bootID: 9, instant: .zero), of: work.coordinator, sent: .zero, at: .zero)
+        for age in [10, 500] {
+            var context = ShardContext(
+                configuration: ShardConfiguration(), view: view, down: DownNodes(),
+                now: .zero.advanced(by: .milliseconds(age)),
+                forgettings: 0, isStopping: false, busyReporter: BusyReporter(), effects: Effects())
+            _ = work.send(as: CallID.ignored.slot, lateCount: 0, clocks, &context)
+            for case .send(.coordinate(_, _, let lease), _, _) in context.effects.takeAll() {
+                leases.append(lease?.duration)
             }
-            for case .send(.coordinate(_, _, let lease), _, _) in effects.takeAll() { leases.append(lease?.duration) }
         }
         #expect(leases == [600_000_000, 1_100_000_000])
     }

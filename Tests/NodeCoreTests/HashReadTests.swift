@@ -33,7 +33,7 @@ import WireFormat
 
         init(_ size: QuorumSize = .quorum, release: String = Member.ownSoftwareVersion) throws {
             var configuration = ShardConfiguration()
-            configuration.takesShortPaths = true
+            configuration.readsByHash = true
             let members = ids.map { id in
                 var member = Member(
                     id: id, name: "\(id.low)", host: "h", port: 7400, state: .up, holdings: .all(of: 32))

@@ -33,6 +33,11 @@ extension KeyTrace {
             else { return }
             let call = Call(frame, from: index, to: other)
             calls[call, default: 0] += 1
+            // A copy that differs comes in a frame of its own.
+            for (id, _) in frame.kind == .reads ? (try? ReadBundles.unpack(reads: frame.payload)) ?? [] : [] {
+                let alone = Frame(header: FrameHeader(kind: .replica, requestID: id), payload: ByteBuffer())
+                calls[Call(alone, from: index, to: other), default: 0] += 1
+            }
             var payload = frame.payload
             guard frame.kind == .handoff, case .reap? = try? HandoffRequest(decoding: &payload) else {
                 return add("\(name) → \(self.name(of: node))", text)
@@ -109,6 +114,7 @@ extension KeyTrace {
         var payload = frame.payload
         switch frame.kind {
         case .replica: return (try? ReplicaRequest(decoding: &payload)).flatMap { text(of: $0) }
+        case .reads: return "is your copy of \(Self.key) the one with this hash?"
         case .handoff: return (try? HandoffRequest(decoding: &payload)).flatMap { text(of: $0) }
         default: return nil
         }
@@ -166,7 +172,7 @@ extension KeyTrace {
     private func text(ofResponse frame: Frame) -> String {
         var payload = frame.payload
         if !frame.flags.contains(.failure) {
-            if frame.kind == .replica, payload == ByteBuffer(bytes: [12]) { return "the same as yours" }
+            if frame.kind == .reads { return "the same as yours" }
             if frame.kind == .replica, let response = try? ReplicaResponse(decoding: &payload) {
                 return text(of: response)
             }

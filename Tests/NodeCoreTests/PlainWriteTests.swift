@@ -147,6 +147,23 @@ import WireFormat
         #expect(try cluster.get("cart", of: owners[1]).values == ["old"])
     }
 
+    @Test func `a second write is refused if a reported write has replaced the first`() throws {
+        let store = try #require(cluster.hosts[owners[0]].node).store
+        let token = Token(key: Self.key).value
+        var write = ClientWrite(token: token, key: Self.key, content: Self.value, seeing: .everythingHere)
+        guard case .written(var object, let dot) = store.prepare(.write(write), wall: 1) else {
+            throw CancellationError()
+        }
+        let reader = ActorID(node: NodeID(high: 9, low: 9), epoch: 1)
+        object.write(Self.value, timestamp: .zero, seeing: .everythingHere, as: reader)
+        _ = store.prepare(.merge(token: token, key: Self.key, object: object), wall: 1)
+        (write.seeing, write.stage) = (.seen(object.context), .second(after: dot, .zero))
+        guard case .refused(.busy) = store.prepare(.write(write), wall: 1) else {
+            Issue.record("the second write replaces the one that had read the first")
+            return
+        }
+    }
+
     @Test func `a report that arrives after the response changes nothing`() throws {
         for host in owners.dropFirst() { cluster.hosts[host].isDiskStuck = true }
         #expect(try cluster.put("cart", "new", of: owners[0], RequestOptions(write: .one)).dot != nil)

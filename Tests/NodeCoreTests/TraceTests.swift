@@ -118,6 +118,21 @@ import VirtualDisk
             """)
     }
 
+    @Test func `a get by hash`() throws {
+        let trace = try KeyTrace(nodes: 3)
+        trace.put("apples", to: "a")
+        trace.run(.seconds(1))
+        trace.skip()
+        trace.get(from: "b")
+        trace.run(.seconds(1))
+        try trace.expect(
+            matches: "get-by-hash",
+            """
+            A client reads through the owner b. So b reads its own copy, and sends only the hash of that to a. The index
+            of a has the same hash, so a neither reads nor sends its copy.
+            """)
+    }
+
     @Test func `a get that repairs`() throws {
         let trace = try KeyTrace(nodes: 4)
         trace.put("apples", to: "a")
@@ -130,8 +145,8 @@ import VirtualDisk
         try trace.expect(
             matches: "read-repair",
             """
-            Only a has the last write. A get asks a and b, and replies with the merge of their copies. It also sends
-            that to b, and does not wait for the outcome.
+            Only a has the last write. A get asks a and b, and merges their copies. All owners answer, so it sends the
+            result to those that lack it, and replies once two have it.
             """)
     }
 

@@ -99,10 +99,12 @@ extension PlantedBug {
     package static var readIgnoresDistance: PlantedBug { PlantedBug() }
     /// A member counts as far although all others are as far.
     package static var distanceIsJudgedAlone: PlantedBug { PlantedBug() }
-    /// The receiving owner answers a put that the key's first owner does not have yet.
-    package static var putPassesFirstOwner: PlantedBug { PlantedBug() }
-    /// The receiving owner goes on coordinating a key that others write at the same time.
-    package static var hotKeyIsNotNoticed: PlantedBug { PlantedBug() }
+    /// A member begins or ceases to count as far while writes of its keys are under way.
+    package static var coordinatorMovesWithoutPause: PlantedBug { PlantedBug() }
+    /// The node that receives a write without a context coordinates it, if it is any of the key's owners.
+    package static var receivingOwnerCoordinates: PlantedBug { PlantedBug() }
+    /// A put that replicas have refused succeeds, whatever has replaced it.
+    package static var refusedPutIsAcknowledged: PlantedBug { PlantedBug() }
     /// A node reports a quorum that includes a member which does not vote.
     package static var quorumCountsNonVoters: PlantedBug { PlantedBug() }
     /// The same at a replica, which takes each promise for a key with a value for that of a delete.

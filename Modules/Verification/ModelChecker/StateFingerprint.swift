@@ -44,7 +44,7 @@ struct StateFingerprint {
         // There is one ring, and no gossip that says who can be reached.
         "view",
         // Names that are known only within the node; what they stand for is added by ``addWaiting(_:_:)``.
-        "served",
+        "replica",
         // Only for handoff.
         "busyReporter",
     ]
@@ -99,7 +99,7 @@ struct StateFingerprint {
             case "shards":
                 for shard in Mirror(reflecting: part.value).children {
                     for part in Mirror(reflecting: shard.value).children {
-                        if part.label == "served" { served = part.value }
+                        if part.label == "replica" { served = part.value }
                         add(part, unlessIn: Self.leftOutOfShard)
                     }
                 }
@@ -136,7 +136,7 @@ struct StateFingerprint {
     /// Responses to different peers travel apart, so only the order of those to one peer counts. A peer whose
     /// connection has broken no longer waits.
     private mutating func addWaiting(_ uncommitted: [CallID], _ served: Any) {
-        guard let slots = Mirror(reflecting: served).descendant("slots") else {
+        guard let slots = Mirror(reflecting: served).descendant("served", "slots") else {
             preconditionFailure("a shard without work for others")
         }
         let works = Mirror(reflecting: slots).children.map { Mirror(reflecting: $0.value) }

@@ -164,8 +164,7 @@ struct Proposers {
     ) {
         proposer.coordination.abandon()
         guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
-        let failure = RequestShard.failure(
-            for: refusal, of: proposer.key, retryAfter: configuration.retryAfterMilliseconds)
+        let failure = KeyFailure(refusal, of: proposer.key, retryAfter: configuration.retryAfterMilliseconds)
         if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
             return run(for: .trial, proposer, slot, &context)
         }

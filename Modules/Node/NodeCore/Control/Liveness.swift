@@ -1,3 +1,4 @@
+import Causality
 import Gossip
 import PlantedBugs
 import ReplicaHandoff
@@ -50,10 +51,23 @@ final class Liveness {
     /// Handles the round trip of a ping, in nanoseconds. A node has one in each period of the gossip protocol.
     private func measured(_ time: Int64, to node: NodeID, at now: Instant, into effects: inout Effects<ControlEffect>) {
         cluster.distance.record(time, to: node)
-        if let metadata = cluster.distance.review(cluster.view, by: cluster.gossip, at: now) {
+        let wall: UInt64 = cluster.clocks.clock.time(at: now)
+        if let metadata = cluster.distance.review(cluster.view, by: cluster.gossip, wall: wall, at: now) {
             notifyGossip(.metadataChanged(metadata), at: now, into: &effects)
         }
+        if cluster.distance.isAnnouncing(as: cluster.own) { tellAllMembers(into: &effects) }
         if cluster.distance.distances != cluster.view.distances { publication.publish(at: now, into: &effects) }
+    }
+
+    /// Sends this node's record to each member. A rumour can miss one, which then learns of it only after half a
+    /// minute.
+    private func tellAllMembers(into effects: inout Effects<ControlEffect>) {
+        let datagram: GossipDatagram = GossipDatagram(
+            cluster: cluster.configuration.clusterTag, message: .updates(source: cluster.own),
+            updates: [GossipUpdate(cluster.gossip.own)])
+        for member in cluster.view.ring.members where member.id != cluster.own {
+            if let address = cluster.gossip.address(of: member.id) { effects.emit(.send(datagram, to: address)) }
+        }
     }
 
     /// Handles that a connection to a node was opened.

@@ -1,13 +1,29 @@
 import StateMachines
 
-/// How far the members are, as a view has it (<doc:NearMembers>). Both parts are empty within one site.
+/// How far the members are, as a view has it (<doc:NearMembers>). All parts are empty within one site.
 struct Distances: Equatable, Sendable {
+    /// A member that is about to count as far, or to cease to.
+    ///
+    /// Some keys get another coordinator then. No node begins a write of these during the pause, so the earlier
+    /// coordinator's last writes reach the next one before its first.
+    struct Change: Equatable, Sendable {
+        let node: NodeID
+        /// On this node's clock. The change counts from its end.
+        let pause: Range<Instant>
+    }
+
     /// This node's round trips to the peers that are not near, in nanoseconds. Never iterated.
     var roundTrips: [NodeID: Int64] = [:]
-    /// The members that are far from most others, in the order of their IDs. All nodes agree on them.
+    /// The members that are far from most others before the ``changes``, in the order of their IDs.
     var far: [NodeID] = []
+    var changes: [Change] = []
 
     func roundTrip(to node: NodeID) -> Int64 { roundTrips.isEmpty ? 0 : roundTrips[node] ?? 0 }
 
-    func isFar(_ node: NodeID) -> Bool { !far.isEmpty && far.contains(node) }
+    /// Returns whether a member is far at a time, or else before the ``changes``.
+    func isFar(_ node: NodeID, at time: Instant?) -> Bool {
+        let wasFar: Bool = !far.isEmpty && far.contains(node)
+        guard !changes.isEmpty, let time else { return wasFar }
+        return wasFar != changes.contains { $0.node == node && $0.pause.upperBound <= time }
+    }
 }

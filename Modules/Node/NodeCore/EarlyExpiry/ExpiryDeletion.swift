@@ -31,7 +31,7 @@ package struct ExpiryDeletion: Equatable, Sendable {
                 precondition: .unchanged(since: copy.object.context))
             // With the time of the value, the tombstone hides no write that the value has not hidden.
             if !PlantedBug.earlyExpiryIsStampedAnew.isPlanted {
-                write.stage = .second(HybridTimestamp(rawValue: max(last.rawValue, 1) - 1))
+                write.stage = .backdated(HybridTimestamp(rawValue: max(last.rawValue, 1) - 1))
             }
             guard case .written(let object, _) = store.prepare(.write(write), wall: wall) else { continue }
             outcome.tombstones.append(TransferEntry(key: write.key, object: object, generation: generation))

@@ -7,13 +7,7 @@ import Storage
 extension ClusterView {
     /// Returns the replicas of a head that can be reached, in the order in which they would coordinate its writes.
     package func runners(forHead key: ByteBuffer) -> [NodeID] {
-        let replicas: ReplicaSet = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: key)))
-        let reachable: [Int] = replicas.indices.filter { isReachable(replicas[$0]) }
-        let holders: [NodeID] = reachable.filter(replicas.holds).map { id(of: replicas[$0]) }
-        let others: [NodeID] = reachable.filter { !replicas.holds(at: $0) }.map { id(of: replicas[$0]) }
-        let well: [NodeID] = holders.filter { !sick.passesOver($0) }
-        return well.filter { !distances.isFar($0) } + well.filter(distances.isFar) + holders.filter(sick.passesOver)
-            + others
+        MemberRanking.replicas(in: ReplicaPlan(view: self, token: ring.tokenSpace.token(of: key), down: DownNodes()))
     }
 
     /// What groups have to know of the members' health.

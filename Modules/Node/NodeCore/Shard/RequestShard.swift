@@ -8,45 +8,41 @@ import Storage
 
 /// The requests of one event loop: those of clients, and those that other nodes send to this one as a replica.
 ///
-/// Each request in progress is an entry in a table. Its coordination (``GetCoordination``, ``PutCoordination``) uses
-/// positions of replicas. The shard translates them to nodes, sends the calls to these nodes or to the local store, and
-/// passes the answers back. Nothing here blocks, and shards share only the immutable view.
+/// The shard passes each event to the part that has its request. Nothing here blocks, and shards share only the
+/// immutable view.
 ///
-/// | table | requests | removed |
+/// | part | requests | kept |
 /// |---|---|---|
-/// | gets | reads of this node's clients | once every replica that was asked has answered, soon after the reply, or at the deadline |
-/// | confirmations | reads on their short path | with the reply, or after the get that has taken over |
-/// | puts | writes that this node coordinates | once every replica has answered, or at the deadline |
-/// | forwards | writes of this node's clients that another node coordinates | once it has answered, or at the deadline |
-/// | served | reads and copies of other nodes, for which this node is a replica | once the local store has completed them |
-/// | submitted | atomic operations that this node coordinates | once the proposer of the key has responded |
+/// | `Gets` | reads of this node's clients | until every replica that was asked has answered, or soon after the reply |
+/// | `Confirmations` | reads on their short path | until the reply, or the end of the get that has taken over |
+/// | `Puts` | writes that this node coordinates | until every replica has answered |
+/// | `ReplacedPuts` | those that replicas have refused, because they are replaced there | until a read has shown the outcome |
+/// | `Forwards` | writes of this node's clients that another node coordinates | until that has answered |
+/// | `Replica` | reads and copies of other nodes | until the local store has completed them |
+/// | `AtomicRequests` | atomic operations that this node coordinates or votes on | until their proposer or the store has responded |
 ///
-/// A put passes the files `+Put`, then `+Forward` and `+ForwardReplies` if another node coordinates it, and `+PutSteps`
-/// and `+PutReplicas`. A get passes `+Confirm`, or `+Get` and `+GetSteps`. The other replicas are in `+Replica`.
+/// The parts do not call each other, except that a confirmation hands its read to the gets. They leave a `Referral`
+/// in their `ShardContext`.
 ///
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline. If its client has the reply
 /// already, it does not restart, and may stay in its table until that deadline.
 public struct RequestShard {
-    let configuration: ShardConfiguration
+    private let configuration: ShardConfiguration
     /// The cluster as the shard sees it now.
-    public internal(set) var view: ClusterView
-    var down = DownNodes()
-    var clocks = CoordinatorClocks()
-    var hedge: HedgeDelay
-    var partner: ReadPartner = ReadPartner()
-    var busyReporter: BusyReporter = BusyReporter()
-    var gets: WorkTable<GetWork>
-    var confirmations: WorkTable<Confirmation>
-    var recentHeads: RecentHeads = RecentHeads()
-    var orderedKeys: OrderedKeys = OrderedKeys()
-    var puts: WorkTable<PutWork>
-    var forwards: WorkTable<ForwardWork>
-    var served: SlotTable<ServedWork>
-    var submitted: SlotTable<SubmittedWork>
-    var proposers: Proposers
-    var acceptor: Acceptor
-    /// The store's count at its last read. If the view's is lower, the copy is unvouched.
+    public private(set) var view: ClusterView
+    private var down: DownNodes = DownNodes()
+    private var busyReporter: BusyReporter = BusyReporter()
+    private(set) var gets: Gets
+    private var confirmations: Confirmations
+    private var puts: Puts
+    private var replacedPuts: ReplacedPuts
+    private var forwards: Forwards
+    /// The writes that wait while their key gets another coordinator (``Distances/Change``).
+    private var paused: WorkTable<ReceivedPut>
+    private var replica: Replica
+    private var atomics: AtomicRequests
+    /// See ``ShardContext/forgettings``.
     var forgettings: UInt64 = 0
     /// Whether the node is stopping, and so leaves the coordination of new writes to others.
     package var isStopping: Bool = false
@@ -55,280 +51,293 @@ public struct RequestShard {
     public init(configuration: ShardConfiguration, view: ClusterView) {
         self.configuration = configuration
         self.view = view
-        hedge = HedgeDelay(within: configuration.hedgeDelay)
-        gets = WorkTable(capacity: configuration.requestLimit)
-        confirmations = WorkTable(capacity: configuration.requestLimit)
-        puts = WorkTable(capacity: configuration.requestLimit)
-        forwards = WorkTable(capacity: configuration.requestLimit)
-        served = SlotTable(capacity: min(configuration.replicaLimit, CallID.slotLimit))
-        submitted = SlotTable(capacity: configuration.requestLimit)
-        proposers = Proposers(configuration: configuration)
-        acceptor = Acceptor(capacity: configuration.replicaLimit)
+        gets = Gets(configuration: configuration)
+        confirmations = Confirmations(capacity: configuration.requestLimit)
+        puts = Puts(capacity: configuration.requestLimit)
+        replacedPuts = ReplacedPuts(capacity: configuration.requestLimit)
+        forwards = Forwards(capacity: configuration.requestLimit)
+        paused = WorkTable(capacity: configuration.requestLimit)
+        replica = Replica(capacity: configuration.replicaLimit)
+        atomics = AtomicRequests(configuration: configuration)
     }
 
+    // MARK: - State for drivers
+
     /// The number of requests in progress.
-    public var workCount: Int { gets.count + confirmations.count + forwards.count + writeCount }
+    public var workCount: Int {
+        gets.count + confirmations.count + replacedPuts.count + forwards.count + paused.count + writeCount
+    }
 
     /// The number of requests in progress that can leave a copy or a hint in this node's store.
-    public var writeCount: Int { puts.count + served.count + submitted.count + proposers.count + acceptor.count }
+    public var writeCount: Int { puts.count + replica.count + atomics.count }
 
     /// The time at which ``expire(at:into:)`` has to be called next. O(1).
     public var nextDeadline: Instant? {
-        var next = gets.nextAlarm
-        if let alarm = confirmations.nextAlarm, next.map({ alarm < $0 }) ?? true {
-            next = alarm
+        var next: Instant?
+        func include(_ alarm: Instant?) {
+            if let alarm { next = min(alarm, next ?? alarm) }
         }
-        if let alarm = puts.nextAlarm, next.map({ alarm < $0 }) ?? true {
-            next = alarm
-        }
-        if let alarm = forwards.nextAlarm, next.map({ alarm < $0 }) ?? true {
-            next = alarm
-        }
-        if let alarm = proposers.nextAlarm, next.map({ alarm < $0 }) ?? true {
-            next = alarm
-        }
+        include(gets.nextAlarm)
+        include(confirmations.nextAlarm)
+        include(puts.nextAlarm)
+        include(replacedPuts.nextAlarm)
+        include(forwards.nextAlarm)
+        include(paused.nextAlarm)
+        include(atomics.nextAlarm)
         return next
+    }
+
+    /// Returns the sender of the request for which the shard has made a call, or `nil` if that request is over or is
+    /// one that this node serves as a replica. O(1).
+    public func caller(of call: CallID) -> Caller? {
+        switch call.table {
+        case .gets: gets.caller(of: call.slot)
+        case .puts: puts.caller(of: call.slot)
+        case .forwards: forwards.caller(of: call.slot)
+        case .confirmations: confirmations.caller(of: call.slot)
+        case .served, nil: nil
+        }
+    }
+
+    /// Returns the last response of a stopping node, whose ID is ``CallID/farewell``, or `nil` if it has none yet.
+    ///
+    /// A stopping node rejects further writes, and answers those that it has. Others may still be on their way when it
+    /// closes its connections. So its last response on each says that it has applied none that it has not answered,
+    /// like `GOAWAY` in HTTP/2, and their senders choose another coordinator.
+    package func farewell(at now: Instant) -> PeerResponse? {
+        let owesOutcome: Bool = puts.owesPeer || replacedPuts.owesPeer || atomics.owesPeer
+        guard isStopping, !owesOutcome || PlantedBug.farewellComesTooEarly.isPlanted else { return nil }
+        return .farewell(NodeTime(bootID: configuration.bootID, instant: now))
+    }
+
+    // MARK: - Events
+
+    /// Takes the store's `forgettings`, from after a read and before its ``RequestEvent/loaded(_:_:)``.
+    package mutating func note(forgettings count: UInt64?, into effects: inout Effects<RequestEffect>) {
+        if let count, count != forgettings { effects.emit(.atomic(.storeHasForgotten(count))) }
+        forgettings = count ?? .max
     }
 
     /// Handles an event in O(replicas). A lost connection or a new view takes O(requests in progress).
     package mutating func handle(
         _ event: consuming RequestEvent, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
+        var context: ShardContext = open(effects, at: now)
         switch consume event {
         case .request(let request, let caller):
-            serveClient(request, from: caller, at: now, into: &effects)
+            serve(request, of: caller, &context)
         case .replicaRequest(let request, let caller):
-            servePeer(request, for: caller, at: now, into: &effects)
+            if let assignment = replica.serve(request, of: caller, &context) { coordinate(assignment, &context) }
         case .replicaResponse(let call, let response):
-            answered(call, response, at: now, into: &effects)
+            answered(call, response, &context)
         case .notSent(let call):
-            notSent(call, at: now, into: &effects)
+            notSent(call, &context)
         case .reached(let node):
             down.remove(node)
-            clocks.markResponsive(node)
+            forwards.reached(node)
         case .lost(let node):
-            lost(node, at: now, into: &effects)
+            // Requests do not use the node until it is connected again, or a new view arrives.
+            down.insert(node)
+            context = open(close(context), at: now)
+            failCalls(to: { $0.position(of: node).map { PositionSet($0) } ?? [] }, &context)
         case .loaded(let call, let result):
-            loaded(call, result, at: now, into: &effects)
+            loaded(call, result, &context)
+        case .matched(let call) where call.table == .confirmations:
+            confirmations.handle(.matched, of: call, &gets, &context)
         case .matched(let call):
-            if call.table == .confirmations { return confirm(.matched, of: call, at: now, into: &effects) }
-            if let work = served.remove(call.slot) { effects.emit(.answerPeer(.same, to: work.caller)) }
+            replica.matched(call.slot, &context)
         case .prepared(let call, let operation):
-            prepared(call, operation, at: now, into: &effects)
+            prepared(call, operation, &context)
         case .committed(let call, let failure):
-            committed(call, failure, at: now, into: &effects)
-        case .viewChanged(let view):
-            change(to: view, at: now, into: &effects)
+            committed(call, failure, &context)
+        case .viewChanged(let next):
+            (view, down) = (next, DownNodes())
+            context = open(close(context), at: now)
+            adoptView(&context)
         case .atomic(let event):
-            handle(atomic: event, at: now, into: &effects)
+            atomics.handle(event, &context)
         }
+        if !context.referrals.isEmpty { followReferrals(&context) }
+        effects = close(context)
     }
 
     /// Handles the alarms that are due: ends requests at their deadline, hedges slow reads, uses fallbacks for replicas
     /// that have not answered, and restarts requests after a disagreement.
     package mutating func handleAlarms(at now: Instant, into effects: inout Effects<RequestEffect>) {
-        while let slot = confirmations.popAlarm(at: now) {
-            expireConfirmation(slot, at: now, into: &effects)
+        var context: ShardContext = open(effects, at: now)
+        confirmations.expire(&gets, &context)
+        gets.expire(&context)
+        followReferrals(&context)
+        puts.expire(&context)
+        replacedPuts.expire(&context)
+        forwards.expire(&context)
+        while let slot = paused.popAlarm(at: now) {
+            if let put = paused.remove(slot) { route(put, &context) }
         }
-        while let slot = gets.popAlarm(at: now) {
-            expireGet(slot, at: now, into: &effects)
-        }
-        while let slot = puts.popAlarm(at: now) {
-            expirePut(slot, at: now, into: &effects)
-        }
-        while let slot = forwards.popAlarm(at: now) {
-            expireForward(slot, at: now, into: &effects)
-        }
-        if let alarm = proposers.nextAlarm, alarm <= now { propose(at: now, into: &effects) { $0.expire(&$1) } }
+        atomics.expire(&context)
+        followReferrals(&context)
+        effects = close(context)
     }
 
-    /// Begins a request of a client. (``servePeer(_:for:at:into:)`` handles the requests of other nodes.)
-    private mutating func serveClient(
-        _ request: KeyRequest, from caller: Caller, at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
+    private func open(_ effects: consuming Effects<RequestEffect>, at now: Instant) -> ShardContext {
+        ShardContext(
+            configuration: configuration, view: view, down: down, now: now, forgettings: forgettings,
+            isStopping: isStopping, busyReporter: busyReporter, effects: effects)
+    }
+
+    private mutating func close(_ context: consuming ShardContext) -> Effects<RequestEffect> {
+        busyReporter = context.busyReporter
+        return context.effects
+    }
+
+    // MARK: - The beginning of a request
+
+    private mutating func serve(_ request: KeyRequest, of caller: Caller, _ context: inout ShardContext) {
         guard (1...RequestLimits.keyBytes).contains(request.key.readableBytes) else {
-            let failure: KeyFailure =
-                request.key.readableBytes == 0
-                ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
-            effects.emit(.reply(.failed(failure), to: caller))
-            return
+            let isEmpty: Bool = request.key.readableBytes == 0
+            let failure: KeyFailure = isEmpty ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
+            return context.emit(.reply(.failed(failure), to: caller))
         }
-        let timeout = min(max(request.timeout ?? configuration.timeout, 1_000_000), configuration.timeoutLimit)
-        let deadline = now.advanced(byNanoseconds: timeout)
+        let (now, deadline): (Instant, Instant) = (context.now, context.deadline(after: request.timeout))
         switch request {
         case .get(let get):
-            beginGet(get, for: .caller(caller), began: now, deadline: deadline, at: now, into: &effects)
+            begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
         case .put(let put):
-            beginPut(.plain(put), from: caller, began: now, deadline: deadline, at: now, into: &effects)
+            route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
         case .atomic(let command) where command.operation.givesWay != .never:
-            begin(givingWay: command, from: caller, deadline: deadline, at: now, into: &effects)
+            follow(GivingWay.begin(command, of: caller, deadline: deadline, context), &context)
         case .atomic(let command):
-            beginPut(.atomic(command), from: caller, began: now, deadline: deadline, at: now, into: &effects)
+            route(ReceivedPut(.atomic(command), of: caller, under: view, began: now, deadline: deadline), &context)
         }
     }
 
-    /// Handles another node's answer to a call. The call's ID tells which request made the call.
-    private mutating func answered(
-        _ call: CallID, _ response: PeerResponse, at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
+    private mutating func begin(_ read: Read, _ context: inout ShardContext) {
+        let token: Token = view.ring.tokenSpace.token(of: read.request.key)
+        let plan: ReplicaPlan = context.plan(for: token)
+        if !plan.map.owners.isEmpty, let flaw = read.request.options.flawOfRead(owners: plan.map.owners.count) {
+            return read.recipient.fail(with: KeyFailure(flaw), &context)
+        }
+        if confirmations.begin(read, token: token, under: plan, &gets, &context) { return }
+        gets.begin(read, token: token, under: plan, &context)
+    }
+
+    /// Chooses the coordinator of a write, and passes the write to it.
+    private mutating func route(_ put: ReceivedPut, _ context: inout ShardContext) {
+        var plan: ReplicaPlan = context.plan(for: put.token)
+        if let failure = put.refusal(under: plan, configuration) { return context.fail(put, with: failure) }
+        if let end = MemberRanking.endOfPause(for: put, under: plan, at: context.now),
+            paused.insert(put, alarm: end) != nil
+        {
+            return
+        }
+        guard var chosen = forwards.coordinator(of: &plan, besides: [], isSloppy: put.options.sloppy, context) else {
+            if PlantedBug.tooFewNodesAreWaitedFor.isPlanted { return }
+            return context.fail(put, with: put.lackOfOwners(in: plan, configuration))
+        }
+        if PlantedBug.receivingOwnerCoordinates.isPlanted, put.replacesUnseen { chosen = plan.ownPosition ?? chosen }
+        if plan.node(at: chosen) == view.own {
+            coordinate(Assignment(put: put, plan: plan, own: chosen), &context)
+        } else {
+            forwards.begin(put, under: plan, to: chosen, &context)
+        }
+    }
+
+    private mutating func coordinate(_ assignment: Assignment, _ context: inout ShardContext) {
+        switch assignment.put.request {
+        case .plain: puts.begin(assignment, &context)
+        case .atomic(let command): atomics.submit(command.operation, assignment, &context)
+        }
+    }
+
+    private mutating func followReferrals(_ context: inout ShardContext) {
+        while !context.referrals.isEmpty {
+            for referral in exchange(&context.referrals, with: []) { follow(referral, &context) }
+        }
+    }
+
+    private mutating func follow(_ referral: Referral, _ context: inout ShardContext) {
+        switch referral {
+        case .route(let put): route(put, &context)
+        case .coordinate(let assignment): coordinate(assignment, &context)
+        case .coordinateElsewhere(let assignment, let failure): forwards.begin(after: assignment, failure, &context)
+        case .read(let read): begin(read, &context)
+        case .recovered(let slot, let object, let failure): puts.retry(slot, with: object, failure, &context)
+        case .notRecovered(let slot, let failure): puts.abandon(slot, with: failure, &context)
+        case .investigate(let inquiry): replacedPuts.begin(inquiry, &context)
+        case .investigated(let slot, let response): replacedPuts.read(slot, response, &context)
+        }
+    }
+
+    // MARK: - Calls, whose IDs tell their parts
+
+    private mutating func answered(_ call: CallID, _ response: PeerResponse, _ context: inout ShardContext) {
         switch call.table {
-        case .gets: replicaAnsweredGet(call, response, at: now, into: &effects)
-        case .confirmations: confirm(.answered(response), of: call, at: now, into: &effects)
-        case .puts: replicaAnsweredPut(call, response, at: now, into: &effects)
-        case .forwards: forwardAnswered(call, response, at: now, into: &effects)
+        case .gets: gets.answered(call, response, &context)
+        case .confirmations: confirmations.handle(.answered(response), of: call, &gets, &context)
+        case .puts: puts.answered(call, response, &context)
+        case .forwards: forwards.answered(call, response, &context)
         case .served, nil:
-            if call == .farewell, case .farewell(let time) = response {
-                coordinatorStops(time, at: now, into: &effects)
-            }
+            if call == .farewell, case .farewell(let time) = response { forwards.coordinatorStops(time, &context) }
         }
     }
 
-    private mutating func notSent(_ call: CallID, at now: Instant, into effects: inout Effects<RequestEffect>) {
+    private mutating func notSent(_ call: CallID, _ context: inout ShardContext) {
         switch call.table {
-        case .gets: replicaFailedGet(call.slot, call.position, at: now, into: &effects)
-        case .confirmations: confirm(.lost, of: call, at: now, into: &effects)
-        case .puts: replicaFailedPut(call.slot, call.position, at: now, into: &effects)
-        case .forwards: forwardNotSent(call.slot, call.position, at: now, into: &effects)
+        case .gets: gets.failed(call, &context)
+        case .confirmations: confirmations.handle(.lost, of: call, &gets, &context)
+        case .puts: puts.failed(call, &context)
+        case .forwards: forwards.notSent(call, &context)
         case .served, nil: break
         }
     }
 
     private mutating func loaded(
-        _ call: CallID, _ result: Result<Object?, StorageFailure>, at now: Instant,
-        into effects: inout Effects<RequestEffect>
+        _ call: CallID, _ result: Result<Object?, StorageFailure>, _ context: inout ShardContext
     ) {
         switch call.table {
-        case .gets:
-            loadedForGet(call, result, at: now, into: &effects)
-        case .confirmations:
-            confirm(.loaded(result), of: call, at: now, into: &effects)
-        case .served:
-            loadedForPeer(call.slot, result, into: &effects)
-        case .puts, .forwards, nil:
-            break
+        case .gets: gets.loaded(call, result, &context)
+        case .confirmations: confirmations.handle(.loaded(result), of: call, &gets, &context)
+        case .served: replica.loaded(call.slot, result, &context)
+        case .puts, .forwards, nil: break
         }
     }
 
-    private mutating func prepared(
-        _ call: CallID, _ operation: PreparedOperation, at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
-        if case .partitionDirtied(let dirtyPartition) = operation {
-            effects.emit(.transferNeeded(.partitionDirtied(dirtyPartition)))
-            return
+    private mutating func prepared(_ call: CallID, _ operation: PreparedOperation, _ context: inout ShardContext) {
+        if case .partitionDirtied(let partition) = operation {
+            return context.emit(.transferNeeded(.partitionDirtied(partition)))
         }
         switch call.table {
-        case .puts: putPrepared(call, operation, at: now, into: &effects)
-        case .served: preparedForPeer(call.slot, operation, into: &effects)
-        case .gets:
-            if case .refused = operation {
-                writeBackRejected(call, at: now, into: &effects)
-            }
+        case .puts: puts.prepared(call, operation, &context)
+        case .served: replica.prepared(call.slot, operation, &context)
+        case .gets: if case .refused = operation { gets.writeBackRejected(call, &context) }
         case .forwards, .confirmations, nil: break
         }
     }
 
-    private mutating func committed(
-        _ call: CallID, _ failure: StorageFailure?, at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
+    private mutating func committed(_ call: CallID, _ failure: StorageFailure?, _ context: inout ShardContext) {
         switch call.table {
-        case .puts: putCommitted(call, failure, at: now, into: &effects)
-        case .served: committedForPeer(call.slot, failure, at: now, into: &effects)
-        case .gets: writeBackCommitted(call, failure, at: now, into: &effects)
+        case .puts: puts.committed(call, failure, &context)
+        case .served: replica.committed(call.slot, failure, &context)
+        case .gets: gets.committed(call, failure, &context)
         case .forwards, .confirmations, nil: break
         }
     }
 
-    /// Handles a lost connection: outstanding calls to the node have failed, and requests do not use it until it is
-    /// connected again or a new view arrives.
-    private mutating func lost(_ node: NodeID, at now: Instant, into effects: inout Effects<RequestEffect>) {
-        down.insert(node)
-        failCalls({ $0.position(of: node).map { [$0] } ?? [] }, at: now, into: &effects)
+    /// Restarts the requests that met a different view, and stops waiting for members that can no longer be reached.
+    private mutating func adoptView(_ context: inout ShardContext) {
+        gets.restartStale(&context)
+        puts.restartStale(&context)
+        forwards.adoptView(&context)
+        followReferrals(&context)
+        failCalls(to: { [view] plan in plan.positions { !view.isReachable($0) } }, &context)
     }
 
-    private mutating func change(
-        to view: ClusterView, at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
-        self.view = view
-        down = DownNodes()
-        clocks.keep { view.ring.index(of: $0) != nil }
-        restartStaleRequests(at: now, into: &effects)
-        // Do not wait for members that can no longer be reached.
-        failCalls(
-            { plan in
-                (plan.map.replicas | plan.map.fallbacks).filter { position in
-                    guard let index = view.ring.index(of: plan.node(at: position)) else { return true }
-                    return !view.isReachable(index)
-                }
-            }, at: now, into: &effects)
-    }
-
-    /// Restarts the requests that met a different view, with the new one.
-    private mutating func restartStaleRequests(at now: Instant, into effects: inout Effects<RequestEffect>) {
-        for slot in gets.ids where gets[slot]?.isStale ?? false {
-            restartGet(slot, at: now, into: &effects)
-        }
-        for slot in puts.ids where puts[slot]?.isStale ?? false {
-            restartPut(slot, at: now, into: &effects)
-        }
-        for slot in forwards.ids where forwards[slot]?.isStale ?? false {
-            restartForward(slot, at: now, into: &effects)
-        }
-    }
-
-    /// Fails the outstanding calls of each request to the replicas that `positions` returns for its plan.
-    private mutating func failCalls(
-        _ positions: (ReplicaPlan) -> [Int], at now: Instant, into effects: inout Effects<RequestEffect>
-    ) {
-        for slot in gets.ids {
-            guard let plan = gets[slot]?.plan else { continue }
-            for position in positions(plan) {
-                replicaFailedGet(slot, position, at: now, into: &effects)
-            }
-        }
-        for slot in confirmations.ids {
-            guard let plan = confirmations[slot]?.plan else { continue }
-            for position in positions(plan) {
-                confirm(.lost, of: CallID(.confirmations, slot, position: position), at: now, into: &effects)
-            }
-        }
-        for slot in puts.ids {
-            guard let work = puts[slot] else { continue }
-            for position in positions(work.plan) where position != work.own {
-                replicaFailedPut(slot, position, at: now, into: &effects)
-            }
-        }
-        for slot in forwards.ids {
-            guard let work = forwards[slot], positions(work.plan).contains(work.current) else { continue }
-            forwardFailed(slot, work.current, mayBeApplied: true, at: now, into: &effects)
-        }
-        if proposers.count > 0 { propose(at: now, into: &effects) { $0.failCalls(&$1) } }
-    }
-
-    // MARK: - For requests of all kinds
-
-    /// Returns when to restart a request that met a different view, if no new view arrives before. The delay is at
-    /// least the time that the request has taken so far, so that a lasting disagreement costs only a few attempts.
-    func retryTime(of began: Instant, before deadline: Instant, now: Instant) -> Instant {
-        min(deadline, now.advanced(byNanoseconds: max(configuration.retryDelay, began.nanoseconds(to: now))))
-    }
-
-    /// Reports the failure of a request to the client that sent it. A write that has begun uses ``fail(_:_:at:into:)``.
-    func failClient(_ failure: KeyFailure, _ caller: Caller, into effects: inout Effects<RequestEffect>) {
-        effects.emit(.reply(.failed(failure), to: caller))
-    }
-
-    /// Returns whether the sender of a request and this node have the same view of the token's partition.
-    func agrees(_ placement: PlacementView, about token: Token) -> Bool {
-        if PlantedBug.staleRingIsAccepted.isPlanted { return true }
-        return placement.fingerprint == view.ring.replicas(of: view.ring.partition(of: token)).fingerprint
-    }
-
-    /// Tells the control plane that a copy was just stored here, if this node does not own the partition, because the
-    /// owners may need it. This depends on the current view rather than on that of the request: a request that began
-    /// earlier may store its copy after this node has transferred the partition.
-    func reportIfNotOwner(_ token: Token, into effects: inout Effects<RequestEffect>) {
-        let replicas = view.ring.replicas(of: view.ring.partition(of: token))
-        guard !(view.ownIndex.map { replicas.isOwner($0) } ?? false) else { return }
-        effects.emit(.transferNeeded(.storedWithoutOwning(view.ring.partition(of: token))))
+    /// Fails the outstanding calls of each request to the members that `lost` returns for its plan.
+    private mutating func failCalls(to lost: (ReplicaPlan) -> PositionSet, _ context: inout ShardContext) {
+        gets.failCalls(to: lost, &context)
+        confirmations.failCalls(to: lost, &gets, &context)
+        puts.failCalls(to: lost, &context)
+        forwards.failCalls(to: lost, &context)
+        atomics.failCalls(&context)
     }
 }

@@ -32,9 +32,11 @@ public struct ShardConfiguration: Sendable {
     public var bootID: UInt64 = 0
     /// The number of the shard among those of its node.
     package var index = 0
-    /// Whether a read sends the hash of its own copy, and the receiving owner coordinates a put. The public requests
-    /// cannot carry a hash, and drivers of other packages expect a forward.
-    package var takesShortPaths: Bool = false
+    /// Whether a read sends the hash of its own copy, which the public requests cannot carry.
+    package var readsByHash: Bool = false
+    /// Whether a sloppy read of a majority writes back in a healthy cluster. Drivers of other packages expect its reply
+    /// with the last answer.
+    package var writesBackSloppyReads: Bool = false
     /// Whether a read first asks only as many holders as it needs, and the others if these are slow. If not, it asks
     /// all holders at once.
     public var isHedging = true

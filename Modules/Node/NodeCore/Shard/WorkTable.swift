@@ -26,8 +26,12 @@ struct WorkTable<Work> {
 
     func contains(_ slot: SlotID) -> Bool { slots.contains(slot) }
 
+    /// Returns whether any request meets a condition. O(requests).
+    func contains(where isWanted: (Work) -> Bool) -> Bool { ids.contains { slots[$0].map(isWanted) ?? false } }
+
     /// Returns a part of a request, or `nil` if the request is over. It copies nothing else, for which it needs the
     /// access of a change.
+    @discardableResult
     mutating func read<Part>(_ slot: SlotID, _ part: (Work) -> Part) -> Part? {
         slots.change(slot) { part($0) }
     }

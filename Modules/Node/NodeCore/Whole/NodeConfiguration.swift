@@ -28,6 +28,8 @@ public struct NodeConfiguration: Sendable {
     package var acceptsLoss = false
     /// The memory for the index of a node that expires values early, in bytes; `nil` for no limit.
     package var indexByteLimit: Int?
+    /// Whether reads by hash share frames, as in a server. Drivers of other packages do not know such frames.
+    package var bundlesReads: Bool = false
     /// Whether answers have extension fields. Releases before 0.2 neither write nor read them.
     public var writesExtensions = true
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and

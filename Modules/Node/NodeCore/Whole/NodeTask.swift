@@ -16,6 +16,8 @@ public struct NodeTask: Sendable {
         case acceptWrites
         case forgetLoss
         case adopt(ClusterView, shard: Int, publication: UInt64)
+        /// The end of a turn of a shard's event loop (``HostedBundles``).
+        case endTurn(shard: Int)
         case load(CallID, shard: Int, token: UInt64, key: ByteBuffer)
         case run(BatchRun, CallID, shard: Int)
         indirect case runGroup(GroupBatch)
@@ -37,7 +39,7 @@ public struct NodeTask: Sendable {
     public var queue: Queue {
         switch work {
         case .persistIncarnation, .persistMembership, .adoptActor, .acceptWrites, .forgetLoss: .disk
-        case .adopt(_, let shard, _): .shard(shard)
+        case .adopt(_, let shard, _), .endTurn(let shard): .shard(shard)
         case .load, .run, .runGroup: .reader
         }
     }

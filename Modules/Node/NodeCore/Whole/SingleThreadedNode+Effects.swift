@@ -51,12 +51,14 @@ extension SingleThreadedNode {
                 response.encode(into: &$0, isExtended: configuration.writesExtensions)
             }
         case .answerPeer(let response, .connection(let connection, let requestID)):
+            if bundles?.add(response, to: requestID, over: connection, &effects) == true { return }
             answer(.replica, .reply, requestID, over: connection, into: &effects) {
                 response.encode(into: &$0, isExtended: configuration.writesExtensions)
             }
         case .answerPeer(_, .client):
             break
         case .send(let request, let node, let call):
+            if bundles?.add(request, to: node, call: call, shard: index, &effects) == true { return }
             let frame = question(.replica, call.rawValue) { request.encode(into: &$0) }
             effects.emit(.ask(frame, of: node, lane: index))
         case .load(let call, let token, let key, let known):
@@ -179,9 +181,12 @@ extension SingleThreadedNode {
             if !store.isBatchEmpty { storage.submit(.commitOnly, .transfer(.inbound, .ignored), into: &inbox) }
         case .adopt(let view, let shard, let publication):
             inbox.emit(.shard(shard, .viewChanged(view)))
+            bundles?.adopt(view, shard: shard)
             guard let left = adoptions[publication] else { return }
             adoptions[publication] = left > 1 ? left - 1 : nil
             if left == 1 { inbox.emit(.control(.viewAdopted(view.ring.epoch))) }
+        case .endTurn(let shard):
+            bundles?.endTurn(of: shard, into: &effects)
         case .load(let call, let shard, let token, let key):
             inbox.emit(.shard(shard, .loaded(call, load(token: token, key: key))))
         case .runGroup(let batch):

@@ -29,6 +29,7 @@ extension SingleThreadedNode {
                 return inbox.emit(.query(.asked(try MemberQuestion(decoding: &payload), by: caller)))
             }
             if frame.kind == .group, let groups { return try groups.post(question: frame, of: node, over: connection) }
+            if frame.kind == .reads, let bundles { return try bundles.serve(frame, over: connection, into: &effects) }
             switch try RequestRoute(to: frame.kind, ofPeer: true) {
             case .shard:
                 var trace: TraceCarrier?
@@ -65,6 +66,8 @@ extension SingleThreadedNode {
             inbox.emit(.query(.answered(frame, by: node)))
         } else if frame.kind == .group {
             groups?.post(answer: frame, of: node)
+        } else if frame.kind == .reads {
+            bundles?.answered(frame, shard: lane)
         } else if lane < shards.count {
             let event = RequestEvent(answer: frame, flaw: &flaw)
             if let flaw { effects.emit(.observe(.unreadable(flaw))) }

@@ -55,6 +55,7 @@ public final class SingleThreadedNode: StateMachine {
     /// The groups, if the driver has set them before the first event.
     package var groups: HostedGroups?
     var shards: [RequestShard]
+    private(set) var bundles: HostedBundles?
     var shardEffects = Effects<RequestEffect>()
     /// The internal events that wait, and those that are being handled.
     var inbox = Effects<InternalEvent>()
@@ -104,9 +105,10 @@ public final class SingleThreadedNode: StateMachine {
         var shard = configuration.shard
         shard.bootID = home.membership[identity.node]?.bootID ?? seed
         shards = (0..<max(configuration.shards, 1)).map { index in
-            (shard.index, shard.takesShortPaths) = (index, true)
+            (shard.index, shard.readsByHash, shard.writesBackSloppyReads) = (index, true, true)
             return RequestShard(configuration: shard, view: view)
         }
+        if configuration.bundlesReads { bundles = HostedBundles(of: self) }
         if configuration.acceptsLoss { try store.forgetLoss() }
         let inventory = try StoreInventory.of(store, in: home)
         inbox.emit(.control(.transfer(.inventory(inventory))))
@@ -307,6 +309,8 @@ public final class SingleThreadedNode: StateMachine {
                 inbox.emit(.query(.notSent(requestID: frame.requestID)))
             } else if frame.kind == .group {
                 groups?.post(.lost(node))
+            } else if frame.kind == .reads {
+                bundles?.notSent(frame, shard: lane)
             } else if frame.kind == .consensus {
                 inbox.emit(.atomic(lane, .answered(CallID(rawValue: frame.requestID), .abstains)))
             } else if lane < shards.count {

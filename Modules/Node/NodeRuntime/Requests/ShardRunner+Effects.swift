@@ -57,7 +57,7 @@ extension ShardRunner {
     }
 
     private func send(_ request: PeerRequest, to node: NodeID, call: CallID) {
-        if case .read(_, _, _, _?) = request, bundles.isUnderstood, activeTracing == nil {
+        if bundles.takes(request), activeTracing == nil {
             if !bundles.hasRoom(forReadOf: node) { sendBundledReads() }
             return bundles.add(request, to: node, call: call)
         }
@@ -74,9 +74,10 @@ extension ShardRunner {
     }
 
     func sendBundledReads() {
-        bundles.sendReads(reportingTo: &pendingEvents) { node, bytes in
+        let unsent: [CallID] = bundles.sendReads { node, bytes in
             peers?.send(to: node, kind: .reads, requestID: 0) { $0.writeImmutableBuffer(bytes) } == .queued
         }
+        for call in unsent { pendingEvents.emit(.notSent(call)) }
     }
 
     /// Answers the reads of a bundle from the index. Only those whose copies differ need the state machine.
@@ -84,16 +85,11 @@ extension ShardRunner {
         let (view, reader): (ClusterView, ObjectReader) = (machine.view, storage.reader)
         for (id, read) in bundle {
             let caller: Caller = .connection(connection, requestID: id)
-            if case .read(let key, let placement, let generation, let hash?) = read {
-                let token: Token = view.ring.tokenSpace.token(of: key)
-                if let known = view.knownCopy(withHash: hash, at: token, under: placement, generation),
-                    reader.has(known, at: token.value)
-                {
-                    answerPeer(.same, to: caller)
-                    continue
-                }
+            if ReadBundles.findsSameCopy(read, in: reader, under: view) {
+                answerPeer(.same, to: caller)
+            } else {
+                pendingEvents.emit(.replicaRequest(read, from: caller))
             }
-            pendingEvents.emit(.replicaRequest(read, from: caller))
         }
         handleBundle()
     }
@@ -106,7 +102,7 @@ extension ShardRunner {
     }
 
     private func answerPeer(_ response: PeerResponse, to caller: Caller) {
-        if case .same = response, bundles.isUnderstood, case .connection(let id, let requestID) = caller {
+        if bundles.takes(response), case .connection(let id, let requestID) = caller {
             if !bundles.hasRoom(forAnswerOver: id) { sendBundledAnswers() }
             return bundles.add(answerTo: requestID, over: id)
         }

@@ -224,15 +224,13 @@ extension ShardRunner: StoreClient {}
 extension ShardRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
         if frame.kind == .reads, frame.flags.contains(.failure) {
-            // The peer has gone back to an earlier release. The reads of that frame hedge.
-            bundles.isUnderstood = false
+            bundles.wasRefused()
             return observers.observe(.unreadable("\(peer): it has refused several reads in one frame"))
         }
         if frame.kind == .reads, frame.flags.contains(.reply) {
-            var ids: ByteBuffer = frame.payload
-            while let id: UInt64 = ids.readInteger() {
+            ReadBundles.unpack(answers: frame.payload) { call in
                 answers.count(isCongested: frame.flags.contains(.congestion))
-                pendingEvents.emit(.replicaResponse(CallID(rawValue: id), .same))
+                pendingEvents.emit(.replicaResponse(call, .same))
             }
             return handleBundle()
         }

@@ -1,0 +1,151 @@
+import Causality
+import Coordinator
+import Hashing
+import Ring
+import StateMachines
+import Storage
+
+/// A write as this node has received it, from a client or from another node. It stays the same when the write is tried
+/// again, with another coordinator or under another view. It is a class, because each step passes it on.
+final class ReceivedPut: Sendable {
+    let request: WriteRequest
+    let key: ByteBuffer
+    let options: RequestOptions
+    let caller: Caller
+    let token: Token
+    let began: Instant
+    let deadline: Instant
+    /// The last instant at which the store may prepare the write: the deadline, or the end of its lease.
+    let latest: Instant
+    /// Whether another node has forwarded the write to this one. If this node rejects it, that node looks for another
+    /// coordinator.
+    let isFromPeer: Bool
+    /// If this is a second write (``UnseenReports``), the first. That has taken effect, whatever becomes of this one.
+    let first: LocalWrite.Made?
+
+    init(
+        _ request: WriteRequest, of caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
+        isFromPeer: Bool, first: LocalWrite.Made? = nil
+    ) {
+        (self.request, key, options) = (request, request.key, request.options)
+        self.caller = caller
+        self.token = token
+        self.began = began
+        self.deadline = deadline
+        self.latest = latest
+        self.isFromPeer = isFromPeer
+        self.first = first
+    }
+
+    /// Creates the write of a client.
+    convenience init(
+        _ request: WriteRequest, of caller: Caller, under view: ClusterView, began: Instant, deadline: Instant
+    ) {
+        self.init(
+            request, of: caller, token: view.ring.tokenSpace.token(of: request.key), began: began, deadline: deadline,
+            latest: deadline, isFromPeer: false)
+    }
+
+    /// Whether this is a read that has become an atomic operation, and so can be repeated.
+    var isRead: Bool { request.operation?.change == AtomicOperation.Change.none }
+
+    /// Whether it is a plain write that replaces what its coordinator has not seen.
+    var replacesUnseen: Bool {
+        if case .plain(let request) = request { request.replacesUnseen } else { false }
+    }
+
+    /// Whether it deletes the page of a group, in whatever state each replica has that.
+    var deletesPage: Bool {
+        guard ClosedKeys.isPage(key), case .plain(let request) = request else { return false }
+        return request.content == .tombstone && request.replacesUnseen
+    }
+
+    /// Whether it writes the loss mark over the head of a group.
+    private var buriesHead: Bool {
+        guard ClosedKeys.contains(key), case .plain(let request) = request, case .value(let bytes, _) = request.content
+        else { return false }
+        return bytes == AtomicOperation.lossMark
+    }
+
+    /// Returns why no coordinator could accept the write, if there is a reason.
+    func refusal(under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> KeyFailure? {
+        let (view, owners): (ClusterView, Int) = (plan.view, plan.map.owners.count)
+        if owners > 0, let flaw = options.flawOfWrite(owners: owners, isDurable: configuration.isDurable) {
+            return KeyFailure(flaw)
+        }
+        if let operation = request.operation, let failure = view.refusal(of: operation) { return failure }
+        if let refusal = view.refusalOfGroups, ClosedKeys.contains(key) { return .invalid(refusal) }
+        guard !view.discardsPages, buriesHead, let refusal = Capabilities.pageDiscards.refusal(by: view.ring.members)
+        else { return nil }
+        return .invalid("a lost root record cannot be replaced yet: \(refusal)")
+    }
+
+    func requirement(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> QuorumRequirement {
+        .write(
+            options.write ?? configuration.write, primaries: options.primaryWrite, durable: options.durableWrite,
+            map: plan.map)
+    }
+
+    /// Returns the number of acknowledgements that the write needs, for failures.
+    func requiredCount(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> Int {
+        max(requirement(in: plan, configuration).owners, 1)
+    }
+
+    /// Returns the failure of a write for which no coordinator is left.
+    func lackOfOwners(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> KeyFailure {
+        .unavailable(
+            required: requiredCount(in: plan, configuration), available: 0, missing: plan.members(at: plan.map.owners),
+            outcome: .notApplied)
+    }
+
+    /// Returns what the coordinator gives its own store, which answers with the object and its dot.
+    func localWrite(_ request: PutRequest, recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
+        var write: ClientWrite = ClientWrite(
+            token: token.value, key: request.key, content: request.content, seeing: request.seeing,
+            precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
+            latest: latest)
+        if let first = first?.object.replacingWrite { write.stage = .second(after: first.dot, first.timestamp) }
+        return write
+    }
+
+    /// Returns the response to a plain write that has succeeded.
+    func success(_ made: LocalWrite.Made) -> KeyResponse {
+        guard case .plain(let request) = request else { preconditionFailure("\(request) is not a plain write") }
+        var made: LocalWrite.Made = made
+        // The second write has become a tombstone, because later writes had replaced the first.
+        if let first, made.object.siblings.contains(where: { $0.dot == made.dot && $0.content != request.content }) {
+            made = first
+        }
+        return .written(dot: made.dot, object: request.returnsObject ? made.object.visible : nil)
+    }
+}
+
+/// A write that this node is to coordinate.
+struct Assignment {
+    let put: ReceivedPut
+    let plan: ReplicaPlan
+    /// The position of this node in the plan.
+    let own: Int
+    /// The nodes that were asked to coordinate the write before, and rejected it.
+    var rejectedBy: PositionSet = []
+}
+
+extension KeyFailure {
+    /// Creates the failure of a write that the local store has rejected.
+    init(_ refusal: StoreRefusal, of key: ByteBuffer, retryAfter: Int) {
+        self =
+            switch refusal {
+            case .preconditionFailed: .preconditionFailed
+            case .overLimit(.tooManySiblings(let limit)): .tooManySiblings(limit: limit)
+            case .overLimit(.valueTooLarge(let limit)), .overLimit(.objectTooLarge(let limit)),
+                .overLimit(.contentTypeTooLong(let limit)):
+                .tooLarge(limit: limit)
+            case .overLimit(.contextTooLarge(let limit)):
+                .invalid("with this context, that of the key would exceed \(limit) entries")
+            case .busy, .tooLate, .otherGeneration, .suspended: .busy(retryAfterMilliseconds: retryAfter)
+            case .storage(let failure) where failure.isLackOfRoom && ClosedKeys.contains(key):
+                .full(failure.description, outcome: .notApplied)
+            case .storage(let failure): .storage(failure.description, outcome: .notApplied)
+            }
+    }
+}

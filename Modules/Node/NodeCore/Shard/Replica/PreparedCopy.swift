@@ -1,0 +1,36 @@
+import Causality
+import Hashing
+import StateMachines
+import Storage
+
+/// What a replica's store has done with an object that a coordinator has made.
+enum PreparedCopy {
+    /// It is in the batch.
+    case stored
+    /// It is in the batch, and the local copy has dots that its write has not seen (``UnseenReports``).
+    case storedButUnseen(Object)
+    /// It is not, because the local copy has such dots, and has replaced the write already.
+    case replaced
+    case refused(StoreRefusal)
+
+    init(_ operation: PreparedOperation) {
+        switch operation {
+        case .accepted, .partitionDirtied: self = .stored
+        case .written(let unseen, _): self = .storedButUnseen(unseen)
+        case .refused(.tooLate): self = .replaced
+        case .refused(let refusal): self = .refused(refusal)
+        }
+    }
+}
+
+extension StoreOperation {
+    /// Returns the operation with which a replica stores another node's object: its stage of a write without a context,
+    /// which reports what that write has not seen, or else a merge.
+    static func storing(
+        _ object: Object, token: Token, key: ByteBuffer, generation: ReapGeneration, asksForUnseen: Bool
+    ) -> StoreOperation {
+        asksForUnseen
+            ? .write(ClientWrite(replicating: object, token: token.value, key: key, generation: generation))
+            : .merge(token: token.value, key: key, object: object, generation: generation)
+    }
+}

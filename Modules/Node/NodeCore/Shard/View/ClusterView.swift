@@ -1,0 +1,147 @@
+public import Causality
+import Coordinator
+public import Gossip
+public import Ring
+public import StateMachines
+
+/// The cluster as this node sees it at one time: the ring, and which of its members can be reached. It is immutable,
+/// and all shards share it.
+public final class ClusterView: Sendable {
+    /// The owners and holders of each partition.
+    public let ring: HashRing
+    /// The identity of this node.
+    public let own: NodeID
+    /// The index of this node in the ring, or `nil` if it is not a member.
+    public let ownIndex: MemberIndex?
+    /// The generation under which requests begin. Every copy that they read from now on is at least as recent.
+    public let generation: ReapGeneration
+
+    /// Whether this node is the only member, and owns and holds every partition.
+    let hasEverythingAlone: Bool
+    /// Whether all members have atomic operations.
+    let hasAtomicOperations: Bool
+    private let hasPrograms: Bool
+    /// Whether all members skip the fields of a message that they do not know.
+    let hasExtensionFields: Bool
+    /// Whether all members remove the pages of groups without tombstones.
+    let discardsPages: Bool
+    /// Whether all members announce when they are far, and put far ones last.
+    let hasFarMembers: Bool
+    /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
+    package let refusalOfGroups: String?
+    let standing: Standing
+    let sick: SickList
+    let distances: Distances
+
+    private let reachable: [Bool]
+    private let usesLeases: [Bool]
+    /// The addresses that gossip uses for members, if they differ from those in the members' records. Never iterated.
+    private let gossipAddresses: [NodeID: GossipAddress]
+
+    /// Creates the view of the node `own`.
+    ///
+    /// - Parameters:
+    ///   - unreachable: The members that cannot be reached.
+    ///   - gossipAddresses: The addresses that gossip uses for members, if they differ from those in their records.
+    public convenience init(
+        ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress] = [:],
+        generation: ReapGeneration = .first
+    ) {
+        self.init(
+            ring: ring, own: own, unreachable: unreachable, gossipAddresses: gossipAddresses, generation: generation,
+            standing: Standing())
+    }
+
+    init(
+        ring: HashRing, own: NodeID, unreachable: Set<NodeID>, gossipAddresses: [NodeID: GossipAddress],
+        generation: ReapGeneration, standing: Standing, sick: SickList = SickList(), distances: Distances = Distances()
+    ) {
+        self.distances = distances
+        self.sick = sick
+        self.standing = standing
+        hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
+        hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
+        hasExtensionFields = ring.members.allSatisfy { $0.supports(.extensionFields) }
+        discardsPages = ring.members.allSatisfy { $0.supports(.pageDiscards) }
+        hasFarMembers = ring.members.allSatisfy { $0.supports(.farMembers) }
+        refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
+        self.generation = generation
+        self.gossipAddresses = gossipAddresses
+        self.ring = ring
+        self.own = own
+        ownIndex = ring.index(of: own)
+        hasEverythingAlone =
+            ring.members.count == 1 && ring.members[0].id == own
+            && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
+        usesLeases = ring.members.map { $0.supports(.leases) }
+        reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
+    }
+
+    /// Returns whether a member can be reached, judged by this node's connection to it, or by gossip if it has had
+    /// none.
+    @inlinable
+    public func isReachable(_ member: MemberIndex) -> Bool {
+        isReachable(at: Int(member))
+    }
+
+    /// Returns why an atomic operation cannot begin, or `nil` if it can.
+    func refusal(of operation: AtomicOperation) -> KeyFailure? {
+        guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
+        let needed: Capabilities = operation.isProgram ? [.atomicOperations, .programs] : .atomicOperations
+        return needed.refusal(by: ring.members).map { .unsupported(.atomicOperations, $0) }
+    }
+
+    /// Returns whether this node's copies of a partition may lack votes that it has cast.
+    ///
+    /// - Parameter forgettings: The store's count, from after the copies were read.
+    func isCatchingUp(_ partition: PartitionID, forgettings: UInt64 = 0) -> Bool {
+        (standing.doubts(partition) || forgettings > standing.forgettings) && hasAtomicOperations
+    }
+
+    /// Returns whether a member understands leases.
+    func understandsLeases(_ member: MemberIndex) -> Bool {
+        Int(member) < usesLeases.count && usesLeases[Int(member)]
+    }
+
+    @usableFromInline
+    func isReachable(at index: Int) -> Bool {
+        index < reachable.count && reachable[index]
+    }
+
+    /// Returns the identity of a member of this ring.
+    public func id(of member: MemberIndex) -> NodeID {
+        ring.members[Int(member)].id
+    }
+}
+
+extension ClusterView {
+    /// Returns whether a node is a member of the ring and can be reached.
+    public func isReachable(_ node: NodeID) -> Bool {
+        ring.index(of: node).map { isReachable($0) } ?? false
+    }
+
+    /// Returns the possible addresses of a member, the most likely one first: the address that gossip uses, then the
+    /// one in its record. Either can be outdated. The handshake of a connection shows which node is at an address.
+    public func addresses(of node: NodeID) -> [GossipAddress] {
+        guard let member = ring.index(of: node).map({ ring.members[Int($0)] }) else { return [] }
+        let recorded = GossipAddress(host: member.host, port: member.port)
+        return [gossipAddresses[node], recorded].compactMap { $0 }
+    }
+
+    /// Whether a majority of the owners and a majority of the holders can be reached, for every partition.
+    /// O(partitions).
+    public var hasQuorum: Bool {
+        ring.partitions.allSatisfy { hasMajority(of: $0) { isReachable($0) } }
+    }
+
+    /// Returns whether a majority of a partition's owners and a majority of its holders count.
+    func hasMajority(of partition: PartitionID, where counts: (MemberIndex) -> Bool) -> Bool {
+        let replicas = ring.replicas(of: partition)
+        var (owners, holders) = (0, 0)
+        for position in replicas.indices where counts(replicas[position]) {
+            owners += position < replicas.ownerCount ? 1 : 0
+            holders += replicas.holds(at: position) ? 1 : 0
+        }
+        return 2 * owners > replicas.ownerCount && 2 * holders > replicas.holderCount
+    }
+}

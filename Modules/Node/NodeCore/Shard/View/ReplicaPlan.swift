@@ -1,0 +1,126 @@
+import Coordinator
+import Hashing
+import Ring
+import StateMachines
+
+/// The members for one request, by position: the owners and holders of the partition in one ring, then the fallbacks
+/// once they are needed.
+struct ReplicaPlan {
+    let view: ClusterView
+    let partition: PartitionID
+    let replicas: ReplicaSet
+    private(set) var fallbacks: [MemberIndex] = []
+    private(set) var map: ReplicaMap
+
+    /// Creates the plan for the partition of `token`. It includes fallbacks only if a replica cannot be reached.
+    init(view: ClusterView, token: Token, down: DownNodes) {
+        self.view = view
+        partition = view.ring.partition(of: token)
+        replicas = view.ring.replicas(of: partition)
+        var reachable = PositionSet()
+        for position in replicas.indices
+        where view.isReachable(replicas[position]) && !down.contains(view.id(of: replicas[position])) {
+            reachable.insert(position)
+        }
+        map = ReplicaMap(
+            owners: PositionSet(first: replicas.ownerCount), holders: PositionSet(bits: replicas.holdsMask),
+            fallbacks: [], reachable: reachable)
+        if reachable.count < replicas.count || replicas.isEmpty {
+            addFallbacks(down: down)
+        }
+    }
+
+    /// This node's view of the partition, which requests to replicas carry.
+    var placement: PlacementView {
+        PlacementView(epoch: view.ring.epoch, fingerprint: replicas.fingerprint)
+    }
+
+    /// The position of this node, or `nil` if it is neither a replica nor a fallback that was added.
+    var ownPosition: Int? { view.ownIndex.flatMap { position(of: $0) } }
+
+    func isHolder(_ position: Int) -> Bool { map.holders.contains(position) }
+
+    /// Returns the replicas and fallbacks that meet a condition.
+    func positions(where isWanted: (NodeID) -> Bool) -> PositionSet {
+        (map.replicas | map.fallbacks).reduce(into: PositionSet()) { if isWanted(node(at: $1)) { $0.insert($1) } }
+    }
+
+    /// Returns the time in which all of these members can answer, in nanoseconds; 0 if they are near.
+    func roundTrip(to positions: PositionSet) -> Int64 {
+        guard !view.distances.roundTrips.isEmpty else { return 0 }
+        return positions.reduce(0) { max($0, view.distances.roundTrip(to: node(at: $1))) }
+    }
+
+    /// Adds the fallbacks if they are not there yet, and returns those that can be reached.
+    @discardableResult
+    mutating func addFallbacks(down: DownNodes) -> PositionSet {
+        if fallbacks.isEmpty {
+            fallbacks = Array(view.ring.fallbacks(of: partition).prefix(PositionSet.capacity - replicas.count))
+            for (offset, member) in fallbacks.enumerated() {
+                map.fallbacks.insert(replicas.count + offset)
+                if view.isReachable(member), !down.contains(view.id(of: member)) {
+                    map.reachable.insert(replicas.count + offset)
+                }
+            }
+        }
+        return map.fallbacks & map.reachable
+    }
+
+    /// Returns the position of this node, for which it adds the fallbacks if necessary; `nil` if it is not a member.
+    mutating func addOwnPosition(down: DownNodes) -> Int? {
+        if ownPosition == nil { addFallbacks(down: down) }
+        return ownPosition
+    }
+
+    func node(at position: Int) -> NodeID {
+        view.id(of: position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
+    }
+
+    /// Whether a write can be sent to the node with a lease (``WriteLease``), which earlier releases do not understand.
+    func understandsLeases(at position: Int) -> Bool {
+        view.understandsLeases(position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
+    }
+
+    /// Whether the node may be asked what a write has not seen. Releases before that of leases would reject the field.
+    func canReportUnseen(at position: Int) -> Bool { understandsLeases(at: position) }
+
+    func position(of member: MemberIndex) -> Int? {
+        if let position = replicas.firstIndex(of: member) {
+            return position
+        }
+        return fallbacks.firstIndex(of: member).map { replicas.count + $0 }
+    }
+
+    func position(of node: NodeID) -> Int? {
+        view.ring.index(of: node).flatMap { position(of: $0) }
+    }
+
+    /// Returns the members at these positions, with their names. Only for failures, because it copies the names.
+    func members(at positions: PositionSet) -> [MissingMember] {
+        positions.map { position in
+            let index = position < replicas.count ? replicas[position] : fallbacks[position - replicas.count]
+            let member = view.ring.members[Int(index)]
+            return MissingMember(id: member.id, name: member.name)
+        }
+    }
+}
+
+/// The nodes whose connection was lost since the last view. The shard stops using them at once, without waiting for a
+/// new view. They are few, so an array is enough.
+struct DownNodes {
+    private var nodes: [NodeID] = []
+
+    func contains(_ node: NodeID) -> Bool {
+        !nodes.isEmpty && nodes.contains(node)
+    }
+
+    mutating func insert(_ node: NodeID) {
+        if !nodes.contains(node) {
+            nodes.append(node)
+        }
+    }
+
+    mutating func remove(_ node: NodeID) {
+        nodes.removeAll { $0 == node }
+    }
+}
