@@ -54,6 +54,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether drills follow in which full nodes expire values early: true or false.")
     var cache: Bool = false
 
+    @Option(help: "Whether the clients race on few keys, over links with unequal delays: true or false.")
+    var races: Bool = false
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -92,6 +95,7 @@ struct WorldArguments: ParsableArguments {
         options.hasStreams = streams
         options.hasArchive = archive
         options.hasCache = cache
+        options.isRacing = races
         options.hasFeeds = feeds
         options.partitionDays = partitionDays
         options.seconds = seconds ?? (minutes ?? 1) * 60

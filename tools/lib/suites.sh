@@ -66,6 +66,7 @@ soak() {
 # Whole clusters in simulated time. A debug build would take about twenty times as long.
 simulation() {
     soak "$simulator" --runs 75 || return
+    soak "$simulator" --runs 10 --races true --faults none || return
     soak "$simulator" --runs 10 --listing true || return
     soak "$simulator" --runs 10 --feeds true || return
     soak "$simulator" --runs 10 --atomic true || return

@@ -31,6 +31,8 @@ public struct RunOptions: Sendable {
     package var hasStreams: Bool?
     /// Whether the run ends with the drills for early expiry. It counts only together with ``isReaping``.
     package var hasCache: Bool = false
+    /// Whether racers take the place of the usual clients. Without faults, the links then have unequal delays.
+    package var isRacing: Bool = false
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -85,6 +87,9 @@ public struct RunOptions: Sendable {
         }
         if hasCache {
             command += " --cache true"
+        }
+        if isRacing {
+            command += " --races true"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

@@ -28,6 +28,7 @@ public final class Simulation {
     var quarantine = QuarantineChecker()
     var listing: ListingClient
     let atomic: AtomicClients?
+    var races: Races?
     let feeds: FeedClients?
     let groups: ClusterGroups?
     let tables: ClusterTables?
@@ -69,6 +70,7 @@ public final class Simulation {
         var generator = SeededGenerator(seed: options.seed)
         var cluster = Self.drawCluster(for: options, using: &generator)
         var load = Self.drawClients(of: cluster, seed: options.seed, using: &generator)
+        races = options.isRacing ? Races(options, cluster: &cluster, load: &load) : nil
         adjust(&load)
         let faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
         if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
@@ -107,6 +109,7 @@ public final class Simulation {
             try runLoadWithFaults()  // 4
             try recover()  // 5
             try comeToRest()  // 6
+            try endRun(if: races?.check(workload.history))
             try finishAtomicKeys()
             try groups?.audit(in: self)
             try tables?.audit(in: self)
@@ -157,6 +160,7 @@ public final class Simulation {
     // MARK: - Phases
 
     private func startCluster() throws(Violation) {
+        races?.arrangeLinks(in: world)
         do throws(StorageFailure) {
             try world.add(joining: nil)
             for _ in 1..<max(options.nodes, 1) {
@@ -175,6 +179,7 @@ public final class Simulation {
         let clients: [(name: String, areOn: Bool)] = [
             ("atomic operations", options.isAtomic), ("listings", options.isListing), ("feeds", options.hasFeeds),
             ("groups", groups != nil), ("tables", tables != nil), ("the archive", archive != nil),
+            ("races", races != nil),
         ]
         furtherChecks = clients.filter(\.areOn).map(\.name)
         workload.start(in: world)
@@ -291,7 +296,7 @@ public final class Simulation {
 
     /// Runs the drills that belong to this run, each in clusters of its own. Returns the first violation.
     private func runDrills() -> (name: String, violation: Violation)? {
-        guard options.isReaping else { return nil }
+        guard options.isReaping, !options.isRacing else { return nil }
         let (seed, tracer, isDrawn) = (options.seed, options.tracer, !options.areFaultsFixed)
         let hasStreams = options.usesStreams
         let drills: [(name: String, isDue: Bool, run: () -> Violation?)] = [
@@ -299,6 +304,7 @@ public final class Simulation {
                 "damage", injector.options[.rot] > 0 || injector.options[.unreadable] > 0,
                 { DamageDrill(seed: seed, tracer: tracer).run() }
             ),
+            ("races", injector.options.kinds.isEmpty || isDrawn && seed % 3 == 1, { Races.drill(after: self.options) }),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("a sick member", options.hasGroups, { SickMemberDrill(seed: seed).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),

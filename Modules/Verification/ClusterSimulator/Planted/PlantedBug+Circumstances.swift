@@ -10,10 +10,11 @@ extension PlantedBug {
         package var isAtomic = false
         package var hasFeeds: Bool = false
         package var hasGroups: Bool = false
+        package var isRacing: Bool = false
 
         package init(
             faults: [FaultKind], seconds: Int = 60, isListing: Bool = false, isAtomic: Bool = false,
-            hasFeeds: Bool = false, hasGroups: Bool = false
+            hasFeeds: Bool = false, hasGroups: Bool = false, isRacing: Bool = false
         ) {
             self.faults = faults
             self.seconds = seconds
@@ -21,6 +22,7 @@ extension PlantedBug {
             self.isAtomic = isAtomic
             self.hasFeeds = hasFeeds
             self.hasGroups = hasGroups
+            self.isRacing = isRacing
         }
     }
 
@@ -52,6 +54,7 @@ extension PlantedBug {
         options.isAtomic = circumstances.isAtomic
         options.hasFeeds = circumstances.hasFeeds
         options.hasGroups = circumstances.hasGroups
+        options.isRacing = circumstances.isRacing
         options.faults = circumstances.faults
         options.areFaultsFixed = true
         return options

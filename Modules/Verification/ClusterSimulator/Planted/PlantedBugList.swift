@@ -40,6 +40,14 @@ enum PlantedBugList {
     /// The bugs that certain faults provoke, so that few seeds are needed.
     static let provoked: [(circumstances: PlantedBug.Circumstances, bugs: [PlantedBug])] = [
         (Circumstances(faults: [.powerCut, .slowDisk]), [.epochsAreNotReserved]),
+        (
+            Circumstances(faults: [], isRacing: true),
+            [
+                .receivingOwnerCoordinates, .coordinatorMovesWithoutPause, .sloppyReadIsNotWrittenBack,
+                .busyDeleteKeepsContext,
+            ]
+        ),
+        (Circumstances(faults: [.clogging], isRacing: true), [.replacedWriteIsReported]),
         (Circumstances(faults: [.restoredBackup, .clone]), [.restoredNodeGoesOn]),
         (Circumstances(faults: [.partition, .kill, .pause, .clogging]), [.fallbackSaysAbsent, .anyHashMatches]),
         (Circumstances(faults: [.kill, .powerCut]), [.readRepairMendsItsCoordinatorOnly, .staleCoordinatorIsTrusted]),
@@ -157,7 +165,7 @@ enum PlantedBugList {
             ]
         ),
         (.distance, [.farMemberCoordinates, .readIgnoresDistance, .distanceIsJudgedAlone, .readJoinsEarlierRound]),
-        (.outOfTurn, [.putPassesFirstOwner, .hotKeyIsNotNoticed, .secondWriteUndoesOperation]),
+        (.replacedWrites, [.secondWriteRevivesValue, .refusedPutIsAcknowledged]),
         (.fullDisks, [.promiseUsesRoomForDeletes]),
         (.fullReplicas, [.replicaGuessesIntent]),
         (.drainedDisks, [.fullStoreRefusesWorkers]),

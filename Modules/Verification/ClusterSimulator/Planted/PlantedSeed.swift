@@ -112,6 +112,9 @@ extension RunOptions {
             case "--cache":
                 guard let hasCache = Bool(value) else { return nil }
                 self.hasCache = hasCache
+            case "--races":
+                guard let isRacing = Bool(value) else { return nil }
+                self.isRacing = isRacing
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

@@ -59,11 +59,11 @@ struct DistanceDrill {
         for host in groupOwners { try expect(.groupRead, on: Self.group, at: host, takes: 1...1) }
         for (number, host) in world.hosts.enumerated() {
             for key in (0..<4).map({ ScriptedKey("key \(number) \($0)", in: cluster) }) {
-                let isOwner: Bool = key.owners.contains { $0 === host }
+                let isFirst: Bool = key.owners[0] === host
                 // Only the first forward to a coordinator asks for its time.
-                for _ in 0..<8 where !isOwner { try expect(.put, on: key.key, at: host, takes: 2...3) }
-                cluster.run(for: isOwner ? 0 : 700)
-                try expect(.put, on: key.key, at: host, takes: isOwner ? 1...1 : 2...2)
+                for _ in 0..<8 where !isFirst { try expect(.put, on: key.key, at: host, takes: 2...3) }
+                cluster.run(for: isFirst ? 0 : 700)
+                try expect(.put, on: key.key, at: host, takes: isFirst ? 1...1 : 2...2)
                 try expect(.get, on: key.key, at: host, takes: 1...1)
             }
         }

@@ -56,6 +56,7 @@ struct Message {
         if frame.kind == .consensus, let exchange = try? Exchange(decoding: &payload) {
             return exchange.object.hasVoted ? .accept : .prepare
         }
+        if frame.kind == .reads { return .read }
         if frame.kind == .replica, let request = try? PeerRequest(decoding: &payload) {
             return switch request {
             case .coordinate, .time: .forward

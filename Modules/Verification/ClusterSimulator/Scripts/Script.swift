@@ -72,8 +72,10 @@ package enum Script: String, CaseIterable, Sendable {
     case sickMember
     /// All members are far from each other, and then only one is (``DistanceDrill``).
     case distance
-    /// Owners other than the first coordinate puts (``OutOfTurnScript``).
-    case outOfTurn
+    /// Writes of one key overlap at different nodes, in the way that the seed chooses (``RaceScript``).
+    case races
+    /// A put is replaced while it is under way, in the way that the seed chooses (``ReplacedWriteScript``).
+    case replacedWrites
     /// Clients go on with atomic operations while all disks are full.
     case fullDisks
     /// The same, while only the proposer has room.
@@ -166,6 +168,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .stalledFollower: [1, 2, 3, 4, 5]
         // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
         case .archive: [1, 2, 3, 5, 8, 10, 11]
+        case .races: Array(1...UInt64(RaceScript.allCases.count))
+        case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
         }
     }
@@ -207,20 +211,9 @@ package enum Script: String, CaseIterable, Sendable {
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
         case .triggers: TriggerScript(seed: seed).run()
-        default: playInCluster(seed: seed)
-        }
-    }
-
-    private func playInCluster(seed: UInt64) -> Violation? {
-        let cluster = ScriptedCluster(options: options, seed: seed)
-        do throws(Violation) {
-            try cluster.start(nodes: nodeCount)
-            try play(in: cluster)
-            return nil
-        } catch {
-            var violation = error
-            violation.story = cluster.story
-            return violation
+        case .races: RaceScript.run(seed: seed)
+        case .replacedWrites: ReplacedWriteScript.run(seed: seed)
+        default: ScriptedCluster(options: options, seed: seed).play(nodes: nodeCount, play)
         }
     }
 
@@ -261,7 +254,6 @@ package enum Script: String, CaseIterable, Sendable {
         case .lateCopies: try HandoffScripts(key: key).damageOnlyCopy()
         case .staleOwners: try HandoffScripts(key: key).readStaleOwners()
         case .overtakenWrite: try OvertakingScript(key: key).run()
-        case .outOfTurn: try OutOfTurnScript(cluster: cluster).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
         case .stray: try reaping.leaveStray()
@@ -283,7 +275,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .fullDisks: try DegradedScripts(key: key).fillDisks()
         case .fullReplicas: try DegradedScripts(key: key).fillReplicas()
         case .triggers, .drainedDisks, .drainedMemory, .drainedStream, .relievedStream, .streams, .streamRaces,
-            .streamLoss:
+            .streamLoss, .races, .replacedWrites:
             break
         case .restoredSiblings: break
         case .fallingBack: try FallbackScript(key: key).run()

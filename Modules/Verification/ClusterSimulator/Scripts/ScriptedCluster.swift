@@ -153,6 +153,19 @@ final class ScriptedCluster {
         }
     }
 
+    /// Starts a new cluster, and plays a script in it. Returns the rule that this breaks, with the story.
+    func play(nodes: Int, _ script: (ScriptedCluster) throws(Violation) -> Void) -> Violation? {
+        do throws(Violation) {
+            try start(nodes: nodes)
+            try script(self)
+            return nil
+        } catch {
+            var violation = error
+            violation.story = story
+            return violation
+        }
+    }
+
     /// Starts the node of a host again, and gives it the time to meet the others.
     func restart(_ host: SimulatedHost) throws(Violation) {
         try starting { try world.start(host) }

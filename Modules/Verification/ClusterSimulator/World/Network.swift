@@ -17,6 +17,8 @@ final class Network {
     private(set) var stalledControl: [UInt8]
     /// The nanoseconds that each packet to or from a host takes in addition, by its index.
     var remoteness: [Int64]
+    /// The nanoseconds that the packets of each directed pair take in addition.
+    var delays: [Int64]
     /// The directed pairs whose first host cannot connect to the second.
     private(set) var refused: [Int] = []
     private unowned let world: World
@@ -26,6 +28,7 @@ final class Network {
         let none = [UInt8](repeating: 0, count: world.pairCount)
         (blocked, blockedDatagrams, stalledControl) = (none, none, none)
         cloggedUntil = none.map(Int64.init)
+        delays = none.map(Int64.init)
         remoteness = world.options.remoteness
     }
 
@@ -46,7 +49,7 @@ final class Network {
 
     /// Returns when a packet that is sent now arrives.
     func arrival(_ pair: Int) -> Int64 {
-        max(world.now, cloggedUntil[pair]) + packetDelay() + distance(pair)
+        max(world.now, cloggedUntil[pair]) + packetDelay() + distance(pair) + delays[pair]
     }
 
     private func distance(_ pair: Int) -> Int64 {

@@ -156,6 +156,7 @@ extension World {
             configuration.maintenance.idleInterval = .seconds(10)
             configuration.maintenance.compactionStep = compaction
         }
+        configuration.bundlesReads = true
         configuration.shards = options.shards
         configuration.writesExtensions = !host.isEarlierRelease
         configuration.isAsynchronous = options.isAsynchronous
