@@ -1,4 +1,3 @@
-import Causality
 import ReplicaHandoff
 import Ring
 import StateMachines
@@ -6,6 +5,7 @@ import Storage
 import Testing
 
 @testable import Backup
+@testable import Causality
 
 @Suite struct RestoreLimitsTests {
     private let cluster: TestCluster
@@ -109,6 +109,16 @@ import Testing
         try store(entry("key", actors: 1000))
         #expect(response(to: [entry("key", actors: 64_536, writer: 2)]) == .done)
         #expect(response(to: [entry("key", actors: 64_537, writer: 2)]) == .overLimit([0]))
+    }
+
+    @Test(arguments: [65_536, 65_537])
+    func `a member takes only as many siblings as its store can read`(count: UInt64) {
+        let dots: [Dot] = (1...count).map { Dot(actor: ActorID(node: .zero, epoch: 1), counter: $0) }
+        let object: Object = Object(
+            context: CausalContext(VersionVector(dots.suffix(1))),
+            siblings: dots.map { Sibling(dot: $0, timestamp: .zero, content: .tombstone) })
+        let large: TransferEntry = TransferEntry(key: ByteBuffer(string: "key"), object: object)
+        #expect(response(to: [large]) == (count > 65_536 ? .overLimit([0]) : .done))
     }
 
     @Test func `a request with a key beyond the size of a transfer is decoded`() throws {

@@ -110,7 +110,10 @@ import WireFormat
         var configuration = RPCConfiguration()
         configuration.nodeFrameLengthLimit = 1000
         configuration.outboundByteLimit = 1000
-        let end = try Embedded.opened(configuration)
+        let (unguarded, end) = (try Embedded.opened(configuration), try Embedded.opened(configuration))
+        try unguarded.channel.writeInbound(frameBytes(kind, 1) { $0.writeRepeatingByte(1, count: 5000) })
+        #expect(unguarded.connection.closeReason == .malformed(.tooLarge("frame length", limit: 1000)))
+        end.connection.onIncompleteFrame = { _, _ in }
         try end.channel.writeInbound(frameBytes(kind, 1) { $0.writeRepeatingByte(1, count: 5000) })
         let isReceived: Bool = end.recorder.events.contains(.received(1, String(repeating: "\u{1}", count: 5000)))
         #expect(isReceived)

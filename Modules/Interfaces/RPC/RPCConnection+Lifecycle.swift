@@ -85,7 +85,10 @@ extension RPCConnection {
     /// Throws if a frame has a length that the decoder allows only for the sake of other kinds.
     private func check(length: Int, of kind: FrameKind) throws(DecodingFailure) {
         guard length > receivedLengthLimit else { return }
-        let limit: Int = RPCConfiguration.frameLimit(of: kind, usual: receivedLengthLimit)
+        // Only a server that is told of incomplete frames can check the sender's right before it has read one.
+        let isUnchecked: Bool = kind.carriesRestores && isInbound && onIncompleteFrame == nil
+        let limit: Int =
+            isUnchecked ? receivedLengthLimit : RPCConfiguration.frameLimit(of: kind, usual: receivedLengthLimit)
         if length > limit { throw .tooLarge("frame length", limit: limit) }
     }
 
