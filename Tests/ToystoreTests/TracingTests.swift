@@ -24,7 +24,6 @@ import Tracing
         return spans.map { path($0).joined(separator: " > ") }.filter { !$0.isEmpty && !$0.hasSuffix("time") }.sorted()
     }
 
-    /// Each owner coordinates the puts that it receives, but only the first one the deletes.
     @Test(arguments: ["put", "delete"])
     func `a write is one trace with its coordinator and its replicas, through whichever node it comes`(name: String)
         async throws
@@ -36,8 +35,7 @@ import Tracing
             ]
         }
         let call = "\(name) > coordinator.write"
-        let other =
-            name == "put" ? coordinated(by: name) : [name, call] + coordinated(by: "\(call) > coordinator.write")
+        let other = [name, call] + coordinated(by: "\(call) > coordinator.write")
         try await withTracer(tracer) {
             try await withNodes(3) { nodes in
                 // While views differ, a node stalls or a connection is new, a write has further spans, or takes another
