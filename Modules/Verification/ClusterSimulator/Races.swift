@@ -27,10 +27,11 @@ struct Races {
         generator = SeededGenerator(seed: run.seed ^ 0x4ace_5)
         var racing: WorkloadOptions = WorkloadOptions()
         (racing.clients, racing.keysOfEachKind, racing.unreadKeys) = (0, 0, 0)
-        (racing.races.clients, racing.races.keys) = ((isHealthy ? 3 : 8) + Int(generator.below(5)), 96)
+        (racing.races.clients, racing.races.keys) = (3 + Int(generator.below(5)), 96)
         (racing.races.isPlain, racing.races.sendsRedisForms) = (isHealthy, isHealthy)
         (racing.hash, racing.isDurable, racing.endsLateWrites) = (load.hash, load.isDurable, true)
-        if !isHealthy, generator.chance(3, in: 4) { racing.read = .one }
+        racing.races.isSparse = !isHealthy && generator.chance(1, in: 2)
+        if racing.races.isSparse || !isHealthy && generator.chance(1, in: 2) { racing.read = .one }
         load = racing
         (cluster.earlierReleases, cluster.remoteness, cluster.packetDelay.spread) = (0, [], 400_000)
         guard isHealthy else { return }

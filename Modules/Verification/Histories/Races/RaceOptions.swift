@@ -12,6 +12,9 @@ package struct RaceOptions: Sendable {
     package var keys: Int = 0
     /// Whether they use the default quorums and send no contexts, as ``RegisterChecker`` requires.
     package var isPlain: Bool = true
+    /// Whether they only watch a key while one of its writes is under way, and replace that write once. Otherwise
+    /// further writes would soon hide what has become of the two.
+    package var isSparse: Bool = false
     /// Whether some reads and deletes are those of the Redis port. RPC cannot carry such reads.
     package var sendsRedisForms: Bool = false
 

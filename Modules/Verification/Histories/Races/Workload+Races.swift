@@ -12,6 +12,11 @@ extension Workload {
     mutating func turnInRace(_ client: Int, in cluster: some ClusterUnderTest) {
         guard let node = anyNode(for: client, cluster) else { return pause(client, in: cluster) }
         let key: Int = firstRacedKey + options.races.key(at: cluster.now, seed: seed)
+        if options.races.isSparse, let write = history.keys[key].writes.first(where: { $0.outcome == .pending }) {
+            // The node that has received it may be its coordinator, which has it first.
+            clients[client].followUp = .race
+            return read(client, key, history.operations[write.operation].node, strict: false, cluster)
+        }
         guard clients[client].generator.chance(2, in: 3) else {
             return writeInRace(client, key, node, seeing: .everythingHere, cluster)
         }
@@ -23,8 +28,13 @@ extension Workload {
     /// Lets a racer replace what it has just read.
     mutating func react(to read: Operation, in cluster: some ClusterUnderTest) {
         let (client, key): (Int, Int) = (read.client, read.key)
-        guard !read.shown.isEmpty, let node = anyNode(for: client, cluster) else { return pause(client, in: cluster) }
-        let sendsContext: Bool = !options.races.isPlain && clients[client].generator.chance(1, in: 2)
+        let last: Int = history.keys[key].writes.count - 1
+        let isDue: Bool =
+            options.races.isSparse
+            ? read.shown.contains(last) && history.keys[key].writes[last].isBlind : !read.shown.isEmpty
+        guard isDue, let node = anyNode(for: client, cluster) else { return pause(client, in: cluster) }
+        let sendsContext: Bool =
+            options.races.isSparse || !options.races.isPlain && clients[client].generator.chance(1, in: 2)
         let context: CausalContext? = sendsContext ? clients[client].knowledge[key].context : nil
         writeInRace(client, key, node, seeing: context.map { .seen($0) } ?? .everythingHere, cluster)
     }
