@@ -19,14 +19,11 @@ import Testing
         }
     }
 
-    @Test func `a delete that returns a count gives up its context, and in the end its condition`() {
-        let puts = attempts(returning: .result)
-        #expect(puts.map { $0.seeing == .everythingHere } == (0..<16).map { $0 >= 4 })
-        #expect(puts.dropFirst(4).map(\.precondition) == Array(repeating: .present, count: 11) + [.none])
+    @Test func `a delete that returns a count may drop its context from the fifth attempt, except in the last`() {
+        #expect(attempts(returning: .result).map(\.dropsContextIfHealthy) == (0..<16).map { (4..<15).contains($0) })
     }
 
     @Test func `a delete that returns the value replaces only what it has read`() {
-        #expect(
-            attempts(returning: .oldValue).map { $0.seeing == .everythingHere } == Array(repeating: false, count: 16))
+        #expect(attempts(returning: .oldValue).map(\.dropsContextIfHealthy) == Array(repeating: false, count: 16))
     }
 }

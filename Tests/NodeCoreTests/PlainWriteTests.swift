@@ -164,6 +164,19 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [true, false])
+    func `a busy delete replaces what it has not read only while all owners can be reached`(isHealthy: Bool) throws {
+        _ = try cluster.put("busy", "unread", of: 0, RequestOptions(write: .all))
+        if !isHealthy {
+            cluster.crash(2)
+            cluster.run(.seconds(5))
+        }
+        var delete = PutRequest(key: ByteBuffer(string: "busy"), content: .tombstone, seeing: .seen(CausalContext()))
+        delete.dropsContextIfHealthy = true
+        #expect(try cluster.ask(.put(delete), of: 0).dot != nil)
+        #expect(try cluster.get("busy", of: 1).values == (isHealthy ? [] : ["unread"]))
+    }
+
     @Test func `a report that arrives after the response changes nothing`() throws {
         for host in owners.dropFirst() { cluster.hosts[host].isDiskStuck = true }
         #expect(try cluster.put("cart", "new", of: owners[0], RequestOptions(write: .one)).dot != nil)

@@ -71,6 +71,8 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
+    /// Whether the write replaces any value, and needs one, if its node can reach all replicas. It has no encoding.
+    package var dropsContextIfHealthy: Bool = false
 
     /// An atomic operation that passes through a program's hands. Only conversions look at it.
     var carried: AtomicOperation?

@@ -202,7 +202,10 @@ public struct RequestShard {
         switch request {
         case .get(let get):
             begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
-        case .put(let put):
+        case .put(var put):
+            if put.dropsContextIfHealthy, view.reachesAllReplicas(of: put.key, despite: down) {
+                (put.seeing, put.precondition) = (.everythingHere, .present)
+            }
             route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
         case .atomic(let command) where command.operation.givesWay != .never:
             follow(GivingWay.begin(command, of: caller, deadline: deadline, context), &context)

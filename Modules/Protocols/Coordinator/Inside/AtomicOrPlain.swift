@@ -14,8 +14,8 @@ import StateMachines
 /// A derived write has the context of that read, so it never replaces a value that the read has not seen. That alone
 /// would still hide such a value from clients that get the last write, so it also requires that the key is unchanged.
 ///
-/// A delete that returns only a count need not know the value. If the key keeps changing, it drops the context, and
-/// requires only that the key has a value. Otherwise its tombstone would become a sibling of the latest one.
+/// A delete that returns only a count need not know the value. If the key keeps changing in a healthy cluster, it drops
+/// the context, and requires only that the key has a value. Otherwise its tombstone would be a sibling of that.
 package struct AtomicOrPlain: Sendable {
     package enum Step: Equatable, Sendable {
         case send(KeyRequest)
@@ -117,17 +117,14 @@ package struct AtomicOrPlain: Sendable {
         attempts += 1
         isAtomic = false
         var isConditional: Bool = attempts <= Self.conditionalAttempts
-        if !isConditional, operation.change == .delete, operation.returned == .result,
-            !PlantedBug.busyDeleteKeepsContext.isPlanted
-        {
-            // Only a coordinator that has missed the value lets so many attempts fail.
-            let condition: Precondition = attempts < Self.expiryAttempts ? .present : .none
-            return .send(.put(PutRequest(key: command.key, content: .tombstone, precondition: condition)))
-        }
         if case .expire = operation.change { isConditional = !PlantedBug.expiryUndoesLaterWrite.isPlanted }
-        let put: PutRequest = PutRequest(
+        var put: PutRequest = PutRequest(
             key: command.key, content: content, seeing: .seen(object.context),
             precondition: isConditional ? .unchanged(since: object.context) : .none, expiry: expiry)
+        // Only a coordinator that has missed the value lets all attempts fail.
+        put.dropsContextIfHealthy =
+            !isConditional && attempts < Self.expiryAttempts && operation.change == .delete
+            && operation.returned == .result && !PlantedBug.busyDeleteKeepsContext.isPlanted
         return .send(.put(put))
     }
 

@@ -105,6 +105,13 @@ struct ReplicaPlan {
     }
 }
 
+extension ClusterView {
+    func reachesAllReplicas(of key: ByteBuffer, despite down: DownNodes) -> Bool {
+        let map: ReplicaMap = ReplicaPlan(view: self, token: ring.tokenSpace.token(of: key), down: down).map
+        return (map.replicas - map.reachable).isEmpty
+    }
+}
+
 /// The nodes whose connection was lost since the last view. The shard stops using them at once, without waiting for a
 /// new view. They are few, so an array is enough.
 struct DownNodes {
