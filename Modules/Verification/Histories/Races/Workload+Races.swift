@@ -15,7 +15,8 @@ extension Workload {
         if options.races.isSparse, let write = history.keys[key].writes.first(where: { $0.outcome == .pending }) {
             // The node that has received it may be its coordinator, which has it first.
             clients[client].followUp = .race
-            return read(client, key, history.operations[write.operation].node, strict: false, cluster)
+            let receiver: Int = history.operations[write.operation].node
+            return read(client, key, cluster.running.contains(receiver) ? receiver : node, strict: false, cluster)
         }
         guard clients[client].generator.chance(2, in: 3) else {
             return writeInRace(client, key, node, seeing: .everythingHere, cluster)
