@@ -33,10 +33,10 @@ import Testing
     }
 
     @Test func `a member is far only after a pause of 300 ms and three round trips`() throws {
-        let pending = try distances(until: 12)
+        let pending = try distances(until: 11)
         #expect(pending.far == [])
-        #expect(pending.changes == [Distances.Change(node: ids[0], pause: time(12_000)..<time(12_540))])
-        let settled = try distances(until: 13)
+        #expect(pending.changes == [Distances.Change(node: ids[0], pause: time(11_000)..<time(11_540))])
+        let settled = try distances(until: 12)
         #expect(settled.far == [ids[0]] && settled.changes == [])
     }
 }
