@@ -50,7 +50,7 @@ import Testing
             #expect(outcome.marks[mark] == 0, "\(mark)")
         }
         #expect(!outcome.report.contains("not checked"))
-        #expect(outcome.furtherChecks.suffix(2) == ["reaping", "the drill for security"])
+        #expect(outcome.furtherChecks.suffix(3) == ["reaping", "the drill for races", "the drill for security"])
     }
 
     @Test func `a report says why some rules were not checked`() {
