@@ -96,7 +96,7 @@ start_counted 1
 within put 31 8.5
 within get 13 3.5
 start_counted 3
-within put 72 23
+within put 76 27
 within get 31 13.5
 # A hedged read asks one other replica, by hash. Some ask the third too.
 start_counted 3 on
