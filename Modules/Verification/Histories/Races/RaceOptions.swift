@@ -15,6 +15,8 @@ package struct RaceOptions: Sendable {
     /// Whether they only watch a key while one of its writes is under way, and replace that write once. Otherwise
     /// further writes would soon hide what has become of the two.
     package var isSparse: Bool = false
+    /// Whether they delete. Their keys then get reaped, which the driver has to tell the history (`KeyHistory.forget`).
+    package var deletes: Bool = true
     /// Whether some reads and deletes are those of the Redis port. RPC cannot carry such reads.
     package var sendsRedisForms: Bool = false
 

@@ -78,7 +78,7 @@ extension Workload {
     ) {
         count(seeing == .everythingHere ? .blindWrite : .contextualWrite)
         let past: WriteSet = seeing == .everythingHere ? WriteSet() : clients[client].knowledge[key].past
-        let isDelete: Bool = clients[client].generator.chance(1, in: 3)
+        let isDelete: Bool = options.races.deletes && clients[client].generator.chance(1, in: 3)
         let isStrict: Bool = !options.races.isPlain && clients[client].generator.chance(1, in: 2)
         write(client, key, node, seeing, past: past, isDelete: isDelete, strict: isStrict, cluster)
     }

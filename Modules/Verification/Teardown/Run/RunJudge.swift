@@ -45,7 +45,7 @@ final class RunJudge {
         var load: WorkloadOptions = run.options.workload(for: run.uses)
         // Other systems do not promise what the racers check.
         if run.plan.isEmpty, run.options.schedule == nil, run.system == ToystoreSystem.name {
-            (load.races.clients, load.races.keys) = (4, 32 + run.options.seconds / 2)
+            (load.races.clients, load.races.keys, load.races.deletes) = (4, 32 + run.options.seconds / 2, false)
         }
         workload = Workload(load, replicas: run.replicas, seed: run.options.seed)
         workload.history.nameOfNode = { TestHost.name(of: $0) }
