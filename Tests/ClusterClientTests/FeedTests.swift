@@ -100,6 +100,7 @@ import WireFormat
             let page = try await client.perform(ChangesRequest(cursor: cursor, wait: .seconds(30)))
             #expect(page.cursor == Self.cursor(2))
         }
+        // The client can give a request up before the node has read it.
         while hanging.feedRequests.count < 2 { try await Task.sleep(for: .milliseconds(5)) }
         #expect(hanging.feedRequests.map(\.cursor) == [nil, Self.cursor(1)])
         for node in [hanging, sound] { await node.stop() }

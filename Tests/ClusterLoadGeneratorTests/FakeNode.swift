@@ -89,6 +89,7 @@ extension LoadRun {
         async let result = measure()
         do {
             defer { stop() }
+            // How many requests fit into a fixed time depends on the machine.
             while node.requests < count { try await Task.sleep(for: .milliseconds(5)) }
         }
         return await result

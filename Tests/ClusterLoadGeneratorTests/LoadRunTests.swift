@@ -83,6 +83,7 @@ struct LoadRunTests {
             $0.drain = .milliseconds(20)
         } _: { run, node in
             let tally = await run.measure().tally
+            // The run can end before the node has read all its requests.
             while node.requests < 15 { try await Task.sleep(for: .milliseconds(5)) }
             #expect(node.requests == 15)
             #expect(tally.gets.failures(.unanswered) == 15)

@@ -20,6 +20,7 @@ func withNodes(_ count: Int, _ body: ([ToystoreNode]) async throws -> Void) asyn
             try await node.whenServing()
         }
         for node in nodes {
+            // A node can serve before gossip has told it that the others are up.
             while try await node.status().members.count(where: { $0.state == "up" }) < count {
                 try await Task.sleep(for: .milliseconds(5))
             }

@@ -59,6 +59,7 @@ struct DistanceDrill {
         for host in groupOwners { try expect(.groupRead, on: Self.group, at: host, takes: 1...1) }
         for (number, host) in world.hosts.enumerated() {
             for key in (0..<4).map({ ScriptedKey("key \(number) \($0)", in: cluster) }) {
+                // The first owner coordinates every put, so any other node needs a round trip to it.
                 let isFirst: Bool = key.owners[0] === host
                 // Only the first forward to a coordinator asks for its time.
                 for _ in 0..<8 where !isFirst { try expect(.put, on: key.key, at: host, takes: 2...3) }
