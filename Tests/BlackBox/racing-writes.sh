@@ -16,7 +16,7 @@ for index in 1 2 3; do
     ports[index]=$port
     nodes+=("127.0.1.$index:$port")
 done
-start_behind_proxy 1:2:25 {2:1,1:3,3:1,2:3,3:2}:2
+start_behind_proxy --delay=1:2:25 --delay={2:1,1:3,3:1,2:3,3:2}:2
 export TOYSTORE_NODE=${nodes[0]}
 settle
 

@@ -7,8 +7,10 @@ process.
 import argparse
 import asyncio
 import os
+import signal
 from collections.abc import Callable
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 Address = tuple[str, int]
@@ -23,6 +25,7 @@ def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("ports", type=int, nargs="+", help="of the nodes 1, 2, …")
     parser.add_argument("--delay", type=read_delay, action="append", default=[], metavar="FROM:TO:MILLISECONDS")
+    parser.add_argument("--later", type=read_delay, action="append", default=[], help="a longer delay, from SIGUSR1 on")
     parser.add_argument("--pids", type=Path, required=True, help="a folder with nN.pid for each node, once that runs")
     return parser.parse_args()
 
@@ -37,17 +40,17 @@ def open_files(pid_file: Path) -> set[str]:
     return files
 
 
-async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: float) -> None:
+async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: Callable[[], float]) -> None:
     loop = asyncio.get_running_loop()
     try:
         while received := await reader.read(1 << 18):
-            if delay:
-                loop.call_later(delay, writer.write, received)
+            if delay():
+                loop.call_later(delay(), writer.write, received)
             else:
                 writer.write(received)
     except ConnectionError:
         pass
-    await asyncio.sleep(delay)
+    await asyncio.sleep(delay())
     writer.close()
 
 
@@ -89,7 +92,8 @@ class Proxy:
             except OSError:
                 return writer.close()
             await asyncio.gather(
-                copy(reader, questions, self.delay(peer, node)), copy(answers, writer, self.delay(node, peer)))
+                copy(reader, questions, partial(self.delay, peer, node)),
+                copy(answers, writer, partial(self.delay, node, peer)))
 
         def forward(data: bytes, source: Address) -> None:
             # It seems to come from the sender's advertised address, so the answer passes the proxy too.
@@ -103,6 +107,7 @@ class Proxy:
     async def run(self) -> None:
         for node in self.nodes:
             await self.serve(node)
+        asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, self.delays.update, self.options.later)
         print("ready", flush=True)
         await asyncio.Event().wait()
 
