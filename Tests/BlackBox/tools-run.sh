@@ -36,7 +36,7 @@ for signal in INT TERM HUP; do
     rm -f pipe && mkfifo pipe && : >run.log
     tee run.log <pipe >/dev/null &
     reader=$!
-    env --default-signal=INT tools/run --quick --nodes 2 >pipe 2>&1 &
+    env --default-signal=INT,HUP tools/run --quick --nodes 2 >pipe 2>&1 &
     script=$!
     started+=("$reader" "$script")
     says run 'Ctrl-C stops the nodes' 120
