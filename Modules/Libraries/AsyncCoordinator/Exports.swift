@@ -1,1 +1,3 @@
 @_exported public import Coordinator
+
+@_exported public import struct Causality.CausalContext
