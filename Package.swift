@@ -1,8 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// The compiler's flags are here, and not in the scripts, so that `swift run`, `swift test` and the scripts share their
-// builds. CONTRIBUTING.md describes the two variables.
+// Other packages get these flags too, so each has to work with every build system. tools/lib/builds.sh adds those that
+// need SwiftPM's native one. CONTRIBUTING.md describes the two variables.
 
 /// Debug information takes a tenth of the compiler's time. `-Xfrontend` outranks the `-g` that SwiftPM puts last.
 let debugInformation: [String] = Context.environment["DEBUG_INFORMATION"] == nil ? ["-Xfrontend", "-gnone"] : []
@@ -10,13 +10,9 @@ let debugInformation: [String] = Context.environment["DEBUG_INFORMATION"] == nil
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    .treatAllWarnings(as: .error),
     .unsafeFlags(debugInformation),
-    // One step for a module, instead of one for its interface and several for its files, saves 30 %. The compiler's
-    // remark about that cannot be turned off.
-    .unsafeFlags(
-        ["-whole-module-optimization", "-disable-batch-mode", "-num-threads", "1", "-no-emit-module-separately-wmo"],
-        .when(configuration: .debug)),
+    // Each further batch of a module's files would read all of them again.
+    .unsafeFlags(["-driver-batch-count", "1"], .when(configuration: .debug)),
     // The checks for exclusive access take a sixth of a request's instructions. The unit tests have them.
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
@@ -34,7 +30,7 @@ let staticLinking: LinkerSetting = .unsafeFlags(
     .when(configuration: .release))
 
 func settings(of name: String) -> [SwiftSetting] {
-    settings + (unoptimized.contains(name) ? [.unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"])] : [])
+    settings + (unoptimized.contains(name) ? [.unsafeFlags(["-Onone"])] : [])
 }
 
 func module(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = [], excluding files: [String] = [])
@@ -91,6 +87,8 @@ let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 let package = Package(
     name: "toystore",
+    // For the libraries. The node needs Linux.
+    platforms: [.macOS(.v15)],
     products: [
         library("StateMachines"), library("Hashing"), library("VirtualTime"), library("Causality"), library("Ring"),
         library("Gossip"), library("Reconciliation"), library("AntiEntropy"), library("Reaping"),
@@ -151,6 +149,7 @@ let package = Package(
         tests("StateMachines"),
         module("Hashing", in: "Foundation", ["StateMachines"]),
         tests("Hashing", ["StateMachines"]),
+        module("RPCFraming", in: "Protocols", ["StateMachines"]),
         module("JSONText", in: "Foundation"),
         tests("JSONText"),
         module("VirtualTime", in: "Verification", [heap]),
@@ -208,6 +207,7 @@ let package = Package(
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
                 "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib", "Consensus",
+                "RPCFraming",
             ]),
         tests(
             "WireFormat",
@@ -307,9 +307,9 @@ let package = Package(
                 "StateMachines", "VirtualTime", "Causality", "Coordinator", "KeyQueries", "RowGroups", "TableItems",
                 "TableEngine", "GroupSnapshots", "ClusterArchive", "TableTriggers",
             ]),
-        // A system call that Swift cannot import.
-        .target(name: "CPosixDisk", path: "Modules/Foundation/CPosixDisk"),
-        module("PosixDisk", in: "Store", ["CPosixDisk", "StateMachines", "Storage"]),
+        // The libraries' system calls, so that their Swift is the same on all platforms.
+        .target(name: "CPlatformCalls", path: "Modules/Foundation/CPlatformCalls"),
+        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage"]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
         module(
@@ -331,7 +331,8 @@ let package = Package(
             "NodeMetrics",
             ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
         module(
-            "ClusterSecrets", in: "Security", ["AccessControl", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
+            "ClusterSecrets", in: "Security",
+            ["AccessControl", "CPlatformCalls", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
         tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
         module(
             "ArchivePlaces", in: "Archiving",
@@ -350,17 +351,25 @@ let package = Package(
         module(
             "NodeDynamoAPI", in: "Interfaces",
             ["Coordinator", "DynamoProtocol", "TableEngine", "NodeGate", "NodeMetrics", nioCore]),
-        module("ConnectionAdmission", in: "Interfaces", ["StateMachines", nioCore, nioPosix, serviceLifecycle]),
+        module(
+            "ConnectionAdmission", in: "Interfaces",
+            ["CPlatformCalls", "StateMachines", nioCore, nioPosix]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
         module(
-            "RPC", in: "Interfaces", ["StateMachines", "WireFormat", "ConnectionAdmission", nioCore, nioPosix, logging]),
+            "RPC", in: "Interfaces",
+            [
+                "CPlatformCalls", "StateMachines", "RPCFraming", "ConnectionAdmission", nioCore, nioPosix, logging,
+                // Never compiled. A program may rename the modules that this one needed in release 0.7, and SwiftPM
+                // applies an alias only to a product's dependencies.
+                .target(name: "WireFormat", condition: .when(platforms: [.wasi])),
+            ]),
         tests(
             "RPC",
             ["StateMachines", "WireFormat", "ConnectionAdmission", "PortFixture", nioCore, nioPosix, nioEmbedded]),
         module(
             "GossipNetwork", in: "Libraries",
-            ["StateMachines", "Gossip", "ConnectionAdmission", "RPC", nioCore, nioPosix]),
-        tests("GossipNetwork", ["StateMachines", "Gossip", "RPC"]),
+            ["CPlatformCalls", "StateMachines", "Gossip", "ConnectionAdmission", "RPC", nioCore, nioPosix]),
+        tests("GossipNetwork", ["StateMachines", "Gossip", "RPC", "PortFixture", nioCore, nioPosix]),
         module("AsyncCoordinator", in: "Libraries", ["StateMachines", "Causality", "Coordinator"]),
         tests("AsyncCoordinator", ["StateMachines", "Causality", "Coordinator"]),
         module(
@@ -399,7 +408,9 @@ let package = Package(
         .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
-        tests("HTTPServing", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix]),
+        tests(
+            "HTTPServing",
+            ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix, serviceLifecycle]),
         module(
             "NodeHTTPAPI", in: "Interfaces",
             [
@@ -465,7 +476,7 @@ let package = Package(
                 "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
                 "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
                 "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces", "GossipNetwork",
-                "Standby", "TableBackups",
+                "Standby", "TableBackups", "RPCFraming",
             ]),
         tests(
             "NodeRuntime",

@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 source tools/lib/builds.sh
 
 output=$(build debug --product toystore-node 2>&1) || { echo "$output" && exit 1; }
-plain=(swift build --product toystore-node)
+plain=(swift build "${native[@]}" --product toystore-node)
 has_colours debug && plain=(in_terminal "${plain[@]}")
 output=$("${plain[@]}" 2>&1) || { echo "$output" && exit 1; }
 if grep -m 5 Compiling <<<"$output"; then

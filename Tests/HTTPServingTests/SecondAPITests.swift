@@ -4,6 +4,7 @@ import NIOCore
 import NIOEmbedded
 import NIOHTTP1
 import NIOPosix
+import ServiceLifecycle
 import StateMachines
 import Testing
 
@@ -52,7 +53,7 @@ struct SecondAPITests {
                 let service: ListenerService = server.service(
                     at: Endpoint(host: "127.0.0.1", port: 0), on: MultiThreadedEventLoopGroup.singleton,
                     makeHandler: { _ in makeHandler() }, onListening: { report.yield($0.port) })
-                tasks.addTask { try await service.run() }
+                tasks.addTask { try await service.run(until: gracefulShutdown) }
                 return try #require(await ports.first { _ in true })
             }
             let (manual, signed): (Int, Int) = (try await listen { ManualAPI() }, try await listen { SignedAPI() })

@@ -1,6 +1,11 @@
-import RPC
+import NIOCore
+import NIOPosix
 import StateMachines
+import Synchronization
 import Testing
+import WireFormat
+
+@testable import RPC
 
 @Suite(.timeLimit(.minutes(1))) struct RPCServerTests {
     private struct Unwanted: Error {}
@@ -56,5 +61,142 @@ import Testing
         #expect(await iterator.next() == "ended")
         await #expect(throws: RPCFailure.self) { try await slow.value }
         await client.close()
+    }
+
+    @Test func `a handler is cancelled when its caller gives up, and the connection goes on`() async throws {
+        let (ends, log) = AsyncStream<Void>.makeStream()
+        let (beginnings, began) = AsyncStream<Void>.makeStream()
+        let server = try await RPCServer(port: 0) { request in
+            guard request.readableBytes != 1 else { return request }
+            began.yield()
+            defer { log.yield() }
+            try await Task.sleep(for: .seconds(3600))
+            return request
+        }
+        let client = try await RPCClientConnection.connect(to: server.endpoint)
+        var (begun, ended) = (beginnings.makeAsyncIterator(), ends.makeAsyncIterator())
+        let call = Task { try await client.call(ByteBuffer(), timeout: .seconds(3600)) }
+        await begun.next()
+        call.cancel()
+        await ended.next()
+        // These fill the connection, so that the server reads nothing more.
+        await withDiscardingTaskGroup { group in
+            for _ in 0..<4 {
+                group.addTask {
+                    _ = try? await client.call(ByteBuffer(repeating: 0, count: 11 << 20), timeout: .seconds(1))
+                }
+                try? await Task.sleep(for: .milliseconds(100))
+            }
+        }
+        #expect(try await client.call(ByteBuffer(string: "a"), timeout: .seconds(50)).readableBytes == 1)
+        await client.close()
+        await server.close()
+    }
+
+    @Test func `the requests in progress have a bounded size, and the others wait`() async throws {
+        final class Count: Sendable { let value = Mutex((now: 0, most: 0)) }
+        let running = Count()
+        let server = try await RPCServer(port: 0) { _ in
+            running.value.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
+            defer { running.value.withLock { $0.now -= 1 } }
+            try await Task.sleep(for: .milliseconds(500))
+            return ByteBuffer()
+        }
+        let client = try await RPCClientConnection.connect(to: server.endpoint)
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<24 {
+                group.addTask {
+                    while true {
+                        do {
+                            _ = try await client.call(ByteBuffer(repeating: 0, count: 4 << 20), timeout: .seconds(50))
+                            return
+                        } catch RPCFailure.busy { try await Task.sleep(for: .milliseconds(10)) }
+                    }
+                }
+            }
+        }
+        #expect(running.value.withLock { $0.most } <= 8)
+        await client.close()
+        await server.close()
+    }
+
+    @Test func `replies wait for their reader`() async throws {
+        let reply = ByteBuffer(repeating: 1, count: 1 << 20)
+        let server = try await RPCServer(port: 0) { _ in reply }
+        let client = try await RPCClientConnection.connect(to: server.endpoint)
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<200 {
+                group.addTask {
+                    let received = try await client.call(ByteBuffer(), timeout: .seconds(50))
+                    #expect(received == reply)
+                }
+            }
+        }
+        await client.close()
+        await server.close()
+    }
+
+    @Test func `with a grace, a server finishes its calls and refuses new ones`() async throws {
+        let (beginnings, began) = AsyncStream<Void>.makeStream()
+        let (release, releaser) = AsyncStream<Void>.makeStream()
+        let server = try await RPCServer(port: 0) { request in
+            guard request.readableBytes > 0 else { return request }
+            began.yield()
+            for await _ in release {}
+            try Task.checkCancellation()
+            return request
+        }
+        let client = try await RPCClientConnection.connect(to: server.endpoint)
+        async let reply = client.call(ByteBuffer(string: "milk"), timeout: .seconds(50))
+        await beginnings.first { true }
+        async let closed: Void = server.close(grace: .seconds(3600))
+        let refusal = await #expect(throws: RPCRefusal.self) {
+            while true { _ = try await client.call(ByteBuffer(), timeout: .seconds(50)) }
+        }
+        #expect(refusal?.description.hasPrefix("the server is closing") == true)
+        releaser.finish()
+        #expect(try await reply == ByteBuffer(string: "milk"))
+        await closed
+        await client.close()
+    }
+
+    @Test func `a client sends no time limits to a server of release 0_7`() async throws {
+        final class Kinds: RPCConnectionDelegate {
+            func connection(_ connection: RPCConnection, received frame: Frame) {
+                let kind = ByteBuffer(integer: frame.kind.rawValue)
+                _ = connection.send(kind: .application, flags: .reply, requestID: frame.requestID, payload: kind)
+            }
+            func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {}
+        }
+        let hello = try Hello(role: .peer, nodeID: NodeID(high: 0, low: 1), clusterName: "an RPCServer")
+        let listener = try await RPCListener.bind(
+            to: Endpoint(host: "127.0.0.1", port: 0), acceptor: RPCAcceptor(hello: hello) { _ in Kinds() },
+            group: MultiThreadedEventLoopGroup.singleton)
+        let client = try await RPCClientConnection.connect(to: listener.endpoint)
+        #expect(try await client.call(ByteBuffer(), timeout: .seconds(50)) == ByteBuffer(integer: UInt8(255)))
+        await client.close()
+        await listener.close()
+    }
+
+    @Test func `a cancelled connect does not wait for the handshake`() async throws {
+        let silent = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .bind(host: "127.0.0.1", port: 0).get()
+        let endpoint = Endpoint(host: "127.0.0.1", port: try #require(silent.localAddress?.port))
+        let connecting = Task { try await RPCClientConnection.connect(to: endpoint) }
+        connecting.cancel()
+        await #expect(throws: RPCFailure.notConnected(.closedHere)) { _ = try await connecting.value }
+        try await silent.close()
+    }
+
+    @Test func `a name stands for all of its addresses`() async throws {
+        let lookups = NameLookups { name in
+            let hosts = name == "all" ? ["10.0.0.2", "10.0.0.1", "10.0.0.2"] : []
+            return hosts.compactMap { try? SocketAddress(ipAddress: $0, port: 0) }
+        }
+        let endpoints = try await lookups.endpoints(of: Endpoint(host: "all", port: 7), within: .seconds(50))
+        #expect(endpoints.map(\.description) == ["10.0.0.2:7", "10.0.0.1:7"])
+        await #expect(throws: ConnectionCloseReason.unknownHost("none")) {
+            try await lookups.endpoints(of: Endpoint(host: "none", port: 7), within: .seconds(50))
+        }
     }
 }

@@ -42,13 +42,17 @@ final class MeteredDisk: FileSystem {
             try file.write(pieces, at: offset)
         }
 
-        func dataSync() throws(StorageFailure) { try file.dataSync() }
+        func dataSync() throws(StorageFailure) {
+            disk.syncs.withLock { $0 += 1 }
+            try file.dataSync()
+        }
     }
 
     private let disk: any FileSystem
     private let log = Mutex<[Read]>([])
     private let zeros: Mutex<Int> = Mutex(0)
     private let written: Mutex<Int> = Mutex(0)
+    private let syncs: Mutex<Int> = Mutex(0)
     private let files: Mutex<(open: Int, most: Int)> = Mutex((0, 0))
 
     init(_ disk: any FileSystem) {
@@ -57,6 +61,7 @@ final class MeteredDisk: FileSystem {
 
     var zeroCount: Int { zeros.withLock { $0 } }
     var writtenBytes: Int { written.withLock { $0 } }
+    var syncCount: Int { syncs.withLock { $0 } }
     var mostOpenFiles: Int { files.withLock { $0.most } }
 
     /// Returns the reads that `body` causes.

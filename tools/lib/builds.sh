@@ -19,12 +19,17 @@ declare -A built=(
 )
 simulator=${built[planted]}/toystore-sim
 
-# with_flags BUILD COMMAND…: runs SwiftPM so that the dependencies get flags like those of our modules in Package.swift.
-# SwiftPM does not see these variables, so a later `swift run` finds nothing to compile again. It would with -Xswiftc.
+# The scripts know the files of this build system, and the flags below need it. Swift 6.4 has another default.
+native=(--build-system native)
+
+# with_flags BUILD COMMAND…: runs SwiftPM with flags that save time, also for the dependencies. SwiftPM does not see
+# these variables, so a later `swift run` finds nothing to compile again. It would with -Xswiftc.
 with_flags() (
-    # One batch is the nearest to one step for a module with which SwiftPM can still compile plugins.
-    local flags='-driver-batch-count 1'
+    # One step for a module, instead of one for its interface and one for its files. The compiler's remark about that
+    # cannot be turned off. With a list of files, plugins would not compile.
+    local flags='-whole-module-optimization -disable-batch-mode -num-threads 1 -driver-filelist-threshold 1000000'
     [[ ${built[$1]} == */release ]] && flags=-enforce-exclusivity=unchecked
+    flags+=' -no-emit-module-separately-wmo'
     export ADDITIONAL_SWIFT_DRIVER_FLAGS=$flags
     # The second variable is for Clang: it appends -g0, and does not say so.
     [[ -v DEBUG_INFORMATION ]] || export ADDITIONAL_SWIFT_DRIVER_FLAGS+=' -Xfrontend -gnone' CCC_OVERRIDE_OPTIONS='# +-g0'
@@ -32,11 +37,13 @@ with_flags() (
     export SWIFT_DETERMINISTIC_HASHING=1
     set -o pipefail
     if ! has_colours "$1"; then
-        "${@:2}" | cat
-    elif [[ -t 1 ]]; then
-        "${@:2}"
+        "${@:2}" 2>&1 | tee "${build_log:-/dev/null}"
+    elif [[ ! -t 1 ]]; then
+        in_terminal "${@:2}" | tee "${build_log:-/dev/null}"
+    elif [[ -n ${build_log-} ]]; then
+        shift && SHELL=$BASH script -qec "${*@Q}" "$build_log"
     else
-        in_terminal "${@:2}"
+        "${@:2}"
     fi
 )
 
@@ -54,12 +61,22 @@ in_terminal() {
         stdbuf -o0 tr '\r' '\n' | sed -uE 's/\x1b\[[0-9;]*[A-Za-z]//g; /^$/d'
 }
 
-# build BUILD ARGUMENT…: runs `swift build`.
-build() {
-    local options
+# build BUILD ARGUMENT…: runs `swift build`. If `refuses_warnings` is set, it fails for a warning about our sources. The
+# compiler's flag for that cannot be given to dependencies, and would make `swift run` compile everything again.
+build() (
+    local options build_log='' warned
     read -ra options <<<"${build_options[$1]}"
-    with_flags "$1" swift build "${options[@]}" "${@:2}"
-}
+    if [[ -n ${refuses_warnings-} ]]; then build_log=$(mktemp) && trap 'rm -f "$build_log"' EXIT; fi
+    with_flags "$1" swift build "${native[@]}" "${options[@]}" "${@:2}" || exit
+    [[ -n $build_log ]] || exit 0
+    mapfile -t warned < <(sed 's/\x1b\[[0-9;]*[A-Za-z]//g' "$build_log" |
+        grep -aoP "\Q$PWD/\E\K(Modules|Executables|Tests|Benchmarks)/[^:]+(?=:\d+:\d+: warning: )" | sort -u)
+    ((${#warned[@]})) || exit 0
+    # The next build has to show them again.
+    touch "${warned[@]}"
+    echo "error: the compiler has warned of ${warned[*]}" >&2
+    exit 1
+)
 
 # build_programs BUILD PRODUCT…: builds these programs into the folder `${built[BUILD]}`.
 build_programs() {

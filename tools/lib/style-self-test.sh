@@ -126,6 +126,21 @@ expect Modules/Group/NodeRuntime/Shell.swift:5 '`try!`'
 expect Modules/Group/NodeRuntime/Shell.swift:6 "use ProcessOutput"
 expect Modules/Group/NodeRuntime/Shell.swift:7 "use ProcessOutput"
 
+plant Modules/Group/RPC/Portable.swift <<'SWIFT'
+import CPlatformCalls
+import FoundationEssentials
+import Glibc
+import ProcessOutput
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#endif
+let codes = [errno, error.errnoCode]
+SWIFT
+expect Modules/Group/RPC/Portable.swift:2 "macOS lacks FoundationEssentials"
+expect Modules/Group/RPC/Portable.swift:3 "must not import Glibc"
+expect Modules/Group/RPC/Portable.swift:4 "ProcessOutput is not"
+expect Modules/Group/RPC/Portable.swift:8 '`errno`'
+
 plant Modules/Group/Cellar/Cellar.swift <<'SWIFT'
 import Whatever
 SWIFT

@@ -28,6 +28,7 @@ part == "imports" {
     if ($0 ~ /^[ \t]*(#|$)/) next
     count = split($0, words, /:? +/)
     if ($1 == "layer") for (i = 3; i <= count; i++) layer[words[i]] = words[2] + 0
+    else if ($1 == "portable:") for (i = 2; i <= count; i++) portable[words[i]]
     else outside[words[1]] = $0
     next
 }
@@ -69,6 +70,10 @@ function startFile(    words) {
     code = lex($0)
     if (known) checkImports(code)
     checkPurity(" " code " ")
+    if (module in portable && (" " code " ") ~ /[^A-Za-z0-9_]errno[^A-Za-z0-9_]/) {
+        complain(file ":" FNR, "`errno`: " module " is portable, so add the call to CPlatformCalls")
+    }
+    previous = trim(code)
 }
 
 # -- imports --
@@ -98,11 +103,18 @@ function checkImport(path,    base, name) {
     name = file
     sub(/.*\//, "", name)
     if (base in layer) {
-        if (layer[base] <= layer[module]) return
+        if (layer[base] <= layer[module]) {
+            if (module in portable && !(base in portable)) complain(file ":" FNR, module " is portable, and " base " is not")
+            return
+        }
         complain(file ":" FNR, module " (layer " layer[module] ") must not import " base " (layer " layer[base] \
             "). Move the code down, or pass it in as a value")
     } else if (pure && base != "Swift" && !has(outside[module], base) && !has(outside[module], path "@" name)) {
         complain(file ":" FNR, module " is pure, and must not import " base ". Leave it to the driver, and take an event")
+    } else if (module in portable && base ~ /^(Glibc|SwiftGlibc|Musl|Darwin)$/) {
+        complain(file ":" FNR, module " is portable, and must not import " base ". Add the call to CPlatformCalls")
+    } else if (module in portable && base == "FoundationEssentials" && previous != "#if canImport(" base ")") {
+        complain(file ":" FNR, module " is portable, and macOS lacks " base ". Import it under #if canImport")
     }
 }
 

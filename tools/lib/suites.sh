@@ -4,6 +4,7 @@ source tools/lib/builds.sh
 source tools/lib/stages.sh
 source tools/lib/unit-tests.sh
 
+refuses_warnings=1
 build_advice="See the compiler's errors above; warnings are errors."
 script_advice="The last script above has failed."
 seed_advice="See above for the seed and the rule; toystore-sim run --seed prints the story."

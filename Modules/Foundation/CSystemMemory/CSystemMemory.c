@@ -10,10 +10,12 @@ static int has_own_pages(size_t byteCount) { return byteCount >= 64 << 10; }
 
 void *toystore_resize_region(void *start, size_t byteCount, size_t newByteCount) {
     void *moved;
+#ifdef __linux__
     if (has_own_pages(byteCount) && has_own_pages(newByteCount)) {
         moved = mremap(start, byteCount, newByteCount, MREMAP_MAYMOVE);
         return moved == MAP_FAILED ? NULL : moved;
     }
+#endif
     moved = has_own_pages(newByteCount)
                 ? mmap(NULL, newByteCount, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
                 : malloc(newByteCount);

@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 public import NIOCore
 
 extension AcceptBackoffHandler {

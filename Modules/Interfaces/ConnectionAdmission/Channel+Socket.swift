@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 import NIOCore
 
 // An event loop runs all tasks and timers that are due before it polls its sockets. On a slow node that takes seconds,
@@ -8,16 +8,14 @@ extension Channel {
     package var bufferedByteCount: Int { (try? syncOptions?.getOption(.bufferedWritableBytes)) ?? 0 }
 
     /// Whether the system would take further bytes now.
-    package var socketHasRoom: Bool { isSocketReady(for: Int16(POLLOUT)) }
+    package var socketHasRoom: Bool { isSocketReady(toWrite: true) }
 
     /// Whether the system has bytes that the channel has not read.
-    package var socketHasInput: Bool { isSocketReady(for: Int16(POLLIN)) }
+    package var socketHasInput: Bool { isSocketReady(toWrite: false) }
 
-    private func isSocketReady(for event: Int16) -> Bool {
+    private func isSocketReady(toWrite: Bool) -> Bool {
         let isReady = try? pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
-            socket -> Bool in
-            var request = pollfd(fd: socket, events: event, revents: 0)
-            return poll(&request, 1, 0) == 1 && request.revents == event
+            toystore_is_ready($0, toWrite)
         }
         return isReady == true
     }

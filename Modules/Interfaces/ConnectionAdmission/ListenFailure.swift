@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 import NIOCore
 public import StateMachines
 
@@ -36,6 +36,8 @@ public struct ListenFailure: Error, Hashable, Sendable {
     public let endpoint: Endpoint
     /// The cause.
     public let reason: Reason
+    /// Whether the listener is an application's own, to which the flags of a node mean nothing.
+    package var isOfApplication: Bool = false
 
     /// Creates the failure for the error of an attempt to bind.
     package init(_ error: any Error, of listener: Listener, at endpoint: Endpoint) {
@@ -67,16 +69,18 @@ extension ListenFailure: CustomStringConvertible {
 
     /// Returns the message for a listener with another purpose and flag.
     package func description(of purpose: String, flag: String) -> String {
+        let withFlag: String = isOfApplication ? "" : " with \(flag)"
         let explanation =
             switch reason {
             case .portInUse:
                 "port \(endpoint.port) is in use by another process. "
-                    + "Stop that process, or choose another port with \(flag)."
+                    + "Stop that process, or choose another port\(withFlag)."
+            case .addressNotAvailable where isOfApplication: "no network interface of this host has that address."
             case .addressNotAvailable:
                 "no network interface of this host has that address. "
                     + "Choose one with --host; if others reach the node at another address, name that with --advertise."
             case .permissionDenied:
-                "permission denied. Choose a port from 1024 up with \(flag), or allow the process to bind lower ones."
+                "permission denied. Choose a port from 1024 up\(withFlag), or allow the process to bind lower ones."
             case .unknownHost: "the name does not resolve. Check its spelling and DNS, or use an IP address."
             case .other(let text): text
             }

@@ -1,4 +1,3 @@
-import ServiceLifecycle
 import StateMachines
 
 /// Runs a ``Listener`` until a graceful shutdown begins, or its task is cancelled.
@@ -17,12 +16,13 @@ package struct ListenerService: Sendable {
         self.onListening = onListening
     }
 
-    /// Binds the port, and returns when it and all of its connections are closed.
-    package func run() async throws(ListenFailure) {
+    /// Binds the port, and returns when it and all of its connections are closed. Pass `gracefulShutdown` of
+    /// swift-service-lifecycle, which a user of `RPC` should not have to compile.
+    package func run(until shutdown: () async throws -> Void) async throws(ListenFailure) {
         let bound = try await listener.bind()
         await onListening(bound.endpoint)
         // Throws if the task is cancelled.
-        try? await gracefulShutdown()
+        try? await shutdown()
         await bound.close(grace: Task.isCancelled ? .zero : stopGrace)
     }
 }

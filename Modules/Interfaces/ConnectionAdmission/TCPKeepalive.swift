@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 import NIOCore
 
 /// Has the system probe a quiet connection. NATs and load balancers then keep it, and it ends if the remote host has
@@ -14,9 +14,10 @@ package enum TCPKeepalive {
     /// Switches the probes on for a socket. Call it on the channel's event loop.
     package static func enable(on channel: any Channel) throws {
         let options = channel.syncOptions
-        try options?.setOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: idleSeconds)
-        try options?.setOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: intervalSeconds)
-        try options?.setOption(.tcpOption(.init(rawValue: TCP_KEEPCNT)), value: probeCount)
+        try options?.setOption(.tcpOption(.init(rawValue: toystore_keepalive_idle_option())), value: .init(idleSeconds))
+        try options?.setOption(
+            .tcpOption(.init(rawValue: toystore_keepalive_interval_option())), value: .init(intervalSeconds))
+        try options?.setOption(.tcpOption(.init(rawValue: toystore_keepalive_count_option())), value: .init(probeCount))
         try options?.setOption(.socketOption(.so_keepalive), value: 1)
     }
 }

@@ -11,6 +11,6 @@ public struct HTTPApplication: Service {
 
     /// Listens and serves until it is stopped. Call it once for each server.
     public func run() async throws(ListenFailure) {
-        try await service.run()
+        try await service.run(until: gracefulShutdown)
     }
 }

@@ -1,8 +1,8 @@
 import ConnectionAdmission
 import NIOCore
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// One call in flight, shared by the calling task and the event loop.
 ///
@@ -72,6 +72,7 @@ final class CallTable: RPCConnectionDelegate {
             finish(slot, .failure(.cancelled))
             return
         }
+        sendTimeLimit(of: slot, milliseconds: UInt64(max(now.nanoseconds(to: deadline), 0) / 1_000_000) + 1)
         switch connection.send(kind: kind, requestID: slot.rawValue, payload: payload) {
         case .queued:
             setDeadline(deadline, of: slot)
@@ -86,7 +87,14 @@ final class CallTable: RPCConnectionDelegate {
     }
 
     func cancel(_ slot: SlotID) {
-        finish(slot, .failure(.cancelled))
+        abandon(slot, .cancelled)
+    }
+
+    /// Gives up a connection that is still being opened.
+    func cancelOpening() {
+        guard let opening = opening.take() else { return }
+        opening.fail(ConnectionCloseReason.closedHere)
+        connection?.close()
     }
 
     /// Closes the connection; `promise` succeeds when it has ended.
@@ -97,6 +105,19 @@ final class CallTable: RPCConnectionDelegate {
             closing.append(promise)
             connection?.close()
         }
+    }
+
+    /// Ends a call that was sent, and lets an ``RPCServer`` cancel its handler.
+    private func abandon(_ slot: SlotID, _ failure: RPCFailure) {
+        if waiters[slot] != nil { sendTimeLimit(of: slot, milliseconds: 0) }
+        finish(slot, .failure(failure))
+    }
+
+    private func sendTimeLimit(of slot: SlotID, milliseconds: UInt64) {
+        guard let connection, connection.remote?.features.contains(.timeLimits) == true else { return }
+        // If the queue has no room for this, the call is refused too, or it ends by its first limit.
+        _ = connection.send(kind: .timeLimit, requestID: slot.rawValue) { $0.writeInteger(milliseconds) }
+        flushSoon()
     }
 
     /// Resumes the waiter with its result. If the slot is gone, this is a late reply, which is dropped.
@@ -147,7 +168,7 @@ final class CallTable: RPCConnectionDelegate {
         timer = nil
         let now = now
         while let index = deadlines.popExpired(at: now) {
-            finish(slots[Int(index)], .failure(.deadlineExceeded))
+            abandon(slots[Int(index)], .deadlineExceeded)
         }
         armTimer()
     }

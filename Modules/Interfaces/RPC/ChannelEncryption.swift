@@ -1,5 +1,5 @@
 import NIOCore
-import WireFormat
+import RPCFraming
 
 /// Sets up TLS on the channels of a ``PeerDialer``, before their first frame.
 package protocol ChannelEncryption: Sendable {

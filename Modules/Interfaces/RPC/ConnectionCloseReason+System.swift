@@ -1,12 +1,14 @@
-import Glibc
+import CPlatformCalls
 import NIOCore
 import NIOPosix
 
 // Operating system errors as messages for users: what happened, the likely cause, and what to do.
 extension ConnectionCloseReason {
     /// Creates the reason for a failed connection attempt from NIO's error.
-    init(connecting error: any Error) {
+    init(connecting error: any Error, toApplication: Bool = false) {
         switch error {
+        case let error as IOError where error.errnoCode == ECONNREFUSED && toApplication:
+            self = .transport("connection refused: nothing listens at that address and port")
         case let reason as ConnectionCloseReason:
             self = reason
         case ChannelError.connectTimeout:
@@ -14,13 +16,21 @@ extension ConnectionCloseReason {
         case let error as NIOConnectionError:
             // There is one error for each address of the host: report the last.
             if let last = error.connectionErrors.last {
-                self.init(connecting: last.error)
+                self.init(connecting: last.error, toApplication: toApplication)
             } else {
-                self = .transport("cannot resolve the host name \(error.host): check its spelling and DNS")
+                self = .unknownHost(error.host)
             }
         default:
             self.init(of: error)
         }
+    }
+
+    static func unknownHost(_ name: String) -> Self {
+        .transport("cannot resolve the host name \(name): check its spelling and DNS")
+    }
+
+    static func slowNameServer(for name: String) -> Self {
+        .transport("cannot resolve the host name \(name): the name server has not answered in time")
     }
 
     /// Creates the reason for the end of a channel from its error.
@@ -52,7 +62,7 @@ extension ConnectionCloseReason {
         case ENOBUFS, ENOMEM:
             "the system is out of memory for connections"
         default:
-            "\(String(cString: strerror(code))) (error \(code))"
+            "\(String(cString: toystore_error_text(code))) (error \(code))"
         }
     }
 }

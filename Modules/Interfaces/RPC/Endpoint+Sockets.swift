@@ -10,4 +10,14 @@ extension Endpoint {
         guard let host = address.ipAddress, let port = address.port else { return nil }
         self.init(host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host, port: port)
     }
+
+    /// Whether the host is an IP address that no other machine can reach.
+    package var isLoopback: Bool { host.hasPrefix("127.") || host == "::1" }
+
+    /// Whether the host is an IP address of this machine, in its canonical form.
+    package var isOnThisMachine: Bool {
+        // A connection to the address of all interfaces stays on the machine too.
+        if isLoopback || host == "0.0.0.0" || host == "::" { return true }
+        return ((try? System.enumerateDevices()) ?? []).contains { $0.address?.ipAddress == host }
+    }
 }

@@ -1,5 +1,6 @@
-import Glibc
+import CPlatformCalls
 import NIOCore
+import StateMachines
 import Synchronization
 
 /// Resolves host names, each on a thread of its own, so that a slow name does not delay others.
@@ -15,6 +16,7 @@ package final class NameLookups: Sendable {
 
     /// The most names that are looked up at a time, and the most answers that are kept.
     static let nameLimit = 256
+    private static let addressLimit: Int = 64
     /// How long an answer is kept.
     private static let lifetime = TimeAmount.seconds(10)
 
@@ -44,6 +46,33 @@ package final class NameLookups: Sendable {
         defer { withdraw(ticket, from: host) }
         for await addresses in answers { return addresses }
         return []
+    }
+
+    /// Returns an endpoint for each address of a host, or for a random choice if it has more than 64.
+    ///
+    /// A connection takes the first address that answers. With one name for all members of a group, that is the
+    /// machine's own, which the system sorts first (RFC 3484, rule 9). So whoever looks for members has to ask all.
+    package func endpoints(of endpoint: Endpoint, within timeout: Duration) async throws(ConnectionCloseReason)
+        -> [Endpoint]
+    {
+        if (try? SocketAddress(ipAddress: endpoint.host, port: 0)) != nil { return [endpoint] }
+        let found: [SocketAddress]? = await withTaskGroup(of: [SocketAddress]?.self) { group in
+            group.addTask { await self.addresses(of: endpoint.host) }
+            group.addTask {
+                // It throws only if it is cancelled, once the name server has answered.
+                try? await Task.sleep(for: timeout)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+        guard let found else { throw .slowNameServer(for: endpoint.host) }
+        var seen: Set<String> = []
+        let hosts: [String] = found.compactMap { Endpoint($0)?.host }.filter { seen.insert($0).inserted }
+        guard !hosts.isEmpty else { throw .unknownHost(endpoint.host) }
+        return (hosts.count > Self.addressLimit ? hosts.shuffled() : hosts).prefix(Self.addressLimit).map {
+            Endpoint(host: $0, port: endpoint.port)
+        }
     }
 
     /// Passes the addresses of a name to `completion`, on any thread, and returns a ticket to withdraw with. The
@@ -82,31 +111,27 @@ package final class NameLookups: Sendable {
     /// Starts a thread that looks up a name. Returns `false` if the system refuses another thread.
     private func startLookup(of name: String) -> Bool {
         let work = Unmanaged.passRetained(ThreadWork { self.finish(name, with: self.lookUp(name)) })
-        var thread = pthread_t()
-        let failure = pthread_create(
-            &thread, nil,
+        let result = toystore_start_thread(
             { argument in
                 if let argument { Unmanaged<ThreadWork>.fromOpaque(argument).takeRetainedValue().run() }
                 return nil
             }, work.toOpaque())
-        if failure == 0 { pthread_detach(thread) } else { work.release() }
-        return failure == 0
+        if result != 0 { work.release() }
+        return result == 0
     }
 
     @Sendable private static func systemAddresses(of name: String) -> [SocketAddress] {
-        var hints = addrinfo()
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var list: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(name, nil, &hints, &list) == 0, let list else { return [] }
-        defer { freeaddrinfo(list) }
-        return sequence(first: list) { $0.pointee.ai_next }.compactMap { info -> SocketAddress? in
-            guard let address = UnsafeRawPointer(info.pointee.ai_addr) else { return nil }
-            switch info.pointee.ai_family {
-            case AF_INET: return SocketAddress(address.load(as: sockaddr_in.self), host: name)
-            case AF_INET6: return SocketAddress(address.load(as: sockaddr_in6.self), host: name)
-            default: return nil
+        typealias Search = (name: String, addresses: [SocketAddress])
+        var search: Search = (name, [])
+        withUnsafeMutablePointer(to: &search) {
+            toystore_resolve(name, $0) { context, version4, version6 in
+                guard let search = context?.assumingMemoryBound(to: Search.self) else { return }
+                let name: String = search.pointee.name
+                if let version4 { search.pointee.addresses.append(SocketAddress(version4.pointee, host: name)) }
+                if let version6 { search.pointee.addresses.append(SocketAddress(version6.pointee, host: name)) }
             }
         }
+        return search.addresses
     }
 }
 

@@ -1,5 +1,5 @@
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// Bytes that are queued for writing. Small frames share one growing buffer; large payloads are queued
 /// uncopied between such buffers.

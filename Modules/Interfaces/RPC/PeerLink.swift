@@ -1,6 +1,6 @@
 import NIOCore
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// One peer of ``PeerConnections``: its endpoints, its connection, and the delay before the next attempt.
 final class PeerLink: RPCConnectionDelegate {

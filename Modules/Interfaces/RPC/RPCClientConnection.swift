@@ -1,8 +1,8 @@
 import ConnectionAdmission
 public import NIOCore
+public import RPCFraming
 public import StateMachines
 import Synchronization
-public import WireFormat
 
 /// A connection for `async` callers: many concurrent calls, each with its deadline.
 ///
@@ -24,7 +24,8 @@ public final class RPCClientConnection: Sendable {
 
     /// Connects and performs the handshake. At most `callLimit` calls are in flight at a time.
     ///
-    /// Throws `notConnected` with the reason, at the latest after the connect timeout and the handshake timeout.
+    /// Throws `notConnected` with the reason, at the latest after the connect timeout and the handshake timeout, and
+    /// at once if the task is cancelled.
     public static func connect(
         to endpoint: Endpoint, with dialer: PeerDialer, expecting nodeID: NodeID? = nil, on eventLoop: any EventLoop,
         callLimit: Int = 1024
@@ -40,7 +41,11 @@ public final class RPCClientConnection: Sendable {
                     eventLoop: eventLoop, table: NIOLoopBound(table, eventLoop: eventLoop),
                     connection: NIOLoopBound(connection, eventLoop: eventLoop))
             }.get()
-            try await opening.futureResult.get()
+            try await withTaskCancellationHandler {
+                try await opening.futureResult.get()
+            } onCancel: {
+                eventLoop.execute { client.table.value.cancelOpening() }
+            }
             return client
         } catch let reason as ConnectionCloseReason {
             throw .notConnected(reason)

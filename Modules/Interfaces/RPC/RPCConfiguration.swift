@@ -1,4 +1,4 @@
-import WireFormat
+import RPCFraming
 
 /// The limits and timeouts of connections. The defaults suit a local network.
 public struct RPCConfiguration: Sendable {

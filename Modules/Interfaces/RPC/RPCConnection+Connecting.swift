@@ -1,8 +1,8 @@
 import ConnectionAdmission
 public import NIOCore
 import NIOPosix
+import RPCFraming
 public import StateMachines
-import WireFormat
 
 extension RPCConnection {
     /// Starts to open a connection, and returns it at once. Must be called on `eventLoop`.
@@ -43,7 +43,8 @@ extension RPCConnection {
                 channel.close(promise: nil)
             }
         case .failure(let error):
-            channelClosed(ConnectionCloseReason(connecting: error))
+            let toApplication: Bool = if case .initiator(let hello, _) = side { hello.isOfApplication } else { false }
+            channelClosed(ConnectionCloseReason(connecting: error, toApplication: toApplication))
         }
     }
 }
@@ -86,8 +87,7 @@ extension PeerDialer {
         let resolver = ConnectionResolver(of: endpoint.host, on: eventLoop)
         return bootstrap.resolver(resolver).connect(host: endpoint.host, port: endpoint.port).flatMapErrorThrowing {
             guard resolver.isAbandoned else { throw $0 }
-            throw ConnectionCloseReason.transport(
-                "cannot resolve the host name \(endpoint.host): the name server has not answered in time")
+            throw ConnectionCloseReason.slowNameServer(for: endpoint.host)
         }
     }
 }

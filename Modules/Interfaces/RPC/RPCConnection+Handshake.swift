@@ -1,7 +1,7 @@
 import ConnectionAdmission
 import NIOCore
+import RPCFraming
 import StateMachines
-import WireFormat
 
 // Frames of the connection itself: the handshake, then the keepalive.
 extension RPCConnection {

@@ -1,7 +1,7 @@
 import ConnectionAdmission
 import NIOCore
+import RPCFraming
 import StateMachines
-import WireFormat
 
 // Events of the channel. The delegate is never called from within its own call to the connection, so events that the
 // channel may raise during a write are delivered in a later turn of the loop.

@@ -1,7 +1,7 @@
 import ConnectionAdmission
 public import NIOCore
+public import RPCFraming
 import StateMachines
-public import WireFormat
 
 /// A framed connection, bound to one event loop and used only on it.
 ///

@@ -1,7 +1,12 @@
 public import Causality
 public import Coordinator
-public import FoundationEssentials
 import StateMachines
+
+#if canImport(FoundationEssentials)
+public import FoundationEssentials
+#else
+public import Foundation
+#endif
 
 extension KeyValueStore {
     /// Writes data under the key whose bytes are `key` in UTF-8. ``StoredValue/data`` returns it.

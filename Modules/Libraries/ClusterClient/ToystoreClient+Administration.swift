@@ -1,7 +1,12 @@
 public import ClusterAdministration
-import FoundationEssentials
 public import StateMachines
 import WireFormat
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 extension ToystoreClient {
     /// Returns the members, the partitions that they hold and the transfers in progress, as one node sees them.

@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 package import Gossip
 package import NIOCore
 import NIOPosix
@@ -64,10 +64,8 @@ package final class GossipSocket: Sendable {
             try channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) { socket in
                 try bytes.withUnsafeReadableBytes { bytes in
                     try remote.withSockAddr { name, size in
-                        guard sendto(socket, bytes.baseAddress, bytes.count, 0, name, socklen_t(size)) < 0 else {
-                            return
-                        }
-                        throw IOError(errnoCode: errno, reason: "sendto")
+                        let result: Int = toystore_send_datagram(socket, bytes.baseAddress, bytes.count, name, size)
+                        if result < 0 { throw IOError(errnoCode: Int32(-result), reason: "sendto") }
                     }
                 }
             }

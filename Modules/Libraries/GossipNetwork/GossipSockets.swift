@@ -1,97 +1,105 @@
 import ConnectionAdmission
 internal import Gossip
 internal import NIOCore
-import NIOPosix
 import RPC
 import StateMachines
 
 /// The two sockets of a ``GossipNode``: UDP for datagrams, and an `RPCServer` for exchanges of whole states.
 struct GossipSockets: Sendable {
-    /// Takes the answer to a peer's state. It ends without one if that is refused.
-    typealias Reply = AsyncStream<GossipState>.Continuation
+    private static let lookupTimeout: Duration = .seconds(5)
 
-    struct Input: Sendable {
-        let event: GossipEvent
-        var reply: Reply?
+    /// Who gets what arrives. Until there is one, nothing is answered.
+    let driver: NIOLoopBoundBox<GossipDriver?>
+    let datagrams: GossipSocket
+    private let server: RPCServer
+
+    var port: Int { server.endpoint.port }
+
+    init(at place: GossipPlace, on loop: any EventLoop) async throws(GossipNode.StartFailure) {
+        // The port that the system has chosen for TCP may be in use for UDP.
+        var attemptsLeft: Int = place.bound.port == 0 ? 16 : 1
+        while true {
+            attemptsLeft -= 1
+            do {
+                self = try await GossipSockets(binding: place.bound, on: loop)
+                return
+            } catch {
+                guard attemptsLeft == 0 else { continue }
+                var failure = error as? ListenFailure ?? ListenFailure(error, of: .gossip, at: place.bound)
+                failure.isOfApplication = true
+                throw .init(description: failure.description(of: "listen", flag: ""))
+            }
+        }
     }
 
-    let address: GossipAddress
-    private let server: RPCServer
-    private let datagrams: GossipSocket
-    private let inbox: AsyncStream<Input>.Continuation
+    private init(binding endpoint: Endpoint, on loop: any EventLoop) async throws {
+        let driver: NIOLoopBoundBox<GossipDriver?> = .makeEmptyBox(eventLoop: loop)
+        let server: RPCServer = try await RPCServer(host: endpoint.host, port: endpoint.port) { request in
+            var bytes: ByteBuffer = request
+            let theirs: GossipState = try GossipState(decoding: &bytes)
+            return try await loop.submit {
+                guard let ours = driver.value?.answer(theirs) else { throw GossipRefusal.notTakingPart }
+                return Self.bytes(of: ours)
+            }.get()
+        }
+        do {
+            let handlers = GossipSocket.Handlers { driver.value?.receive($0, from: $1) }
+            datagrams = try await GossipSocket.bind(
+                host: endpoint.host, port: server.endpoint.port, eventLoop: loop, handlers: handlers)
+        } catch {
+            await server.close()
+            throw error
+        }
+        self.driver = driver
+        self.server = server
+    }
 
-    init(host: String, port: Int, inbox: AsyncStream<Input>.Continuation) async throws(GossipNode.StartFailure) {
-        guard (0...Endpoint.portLimit).contains(port) else {
-            throw GossipNode.StartFailure(description: "the port \(port) is not between 0 and \(Endpoint.portLimit)")
+    /// Exchanges states with each address of a seed, except those of known members.
+    func ask(seed: Endpoint, with state: GossipState, from place: GossipPlace, known: Set<Endpoint>) async
+        -> [SeedList.Finding]
+    {
+        let peers: [Endpoint]
+        do { peers = try await NameLookups.shared.endpoints(of: seed, within: Self.lookupTimeout) } catch {
+            return [.silent("\(error)")]
         }
-        guard let own = (try? SocketAddress(ipAddress: host, port: port))?.ipAddress, own != "0.0.0.0", own != "::"
-        else {
-            throw GossipNode.StartFailure(
-                description: "the host “\(host)” is not an IP address at which others can reach this member")
-        }
-        // The port that the system has chosen for TCP may be in use for UDP.
-        var attemptsLeft: Int = port == 0 ? 16 : 1
-        var bound: (server: RPCServer, datagrams: GossipSocket)?
-        while bound == nil {
-            attemptsLeft -= 1
-            do { bound = try await Self.bind(host: own, port: port, inbox: inbox) } catch {
-                if attemptsLeft == 0 {
-                    throw GossipNode.StartFailure(
-                        description: "cannot listen on \(Endpoint(host: own, port: port)): \(error)")
+        let own: Endpoint? = state.members.first?.member.address.endpoint
+        return await withTaskGroup { group in
+            for peer in peers {
+                group.addTask {
+                    if peer == own { return SeedList.Finding.itself }
+                    if known.contains(peer) { return .member }
+                    if let obstacle = place.obstacle(to: peer) { return .unsuitable(obstacle) }
+                    return await exchange(state, with: peer)
                 }
             }
+            return await group.reduce(into: []) { $0.append($1) }
         }
-        guard let bound, let address = GossipAddress(host: own, port: UInt16(bound.server.endpoint.port)) else {
-            preconditionFailure("the IP address \(own) is too long")
-        }
-        (server, datagrams, self.address, self.inbox) = (bound.server, bound.datagrams, address, inbox)
     }
 
-    func send(_ datagram: GossipDatagram, to address: GossipAddress) {
-        datagrams.eventLoop.execute { datagrams.send(datagram, to: address) }
-    }
-
-    /// Sends a state, and passes the peer's to the inbox. A failure is ignored, because the gossip tries again.
-    func exchange(_ state: GossipState, with address: GossipAddress) {
-        Task {
-            guard let connection = try? await RPCClientConnection.connect(to: address.endpoint) else { return }
-            if var reply = try? await connection.call(Self.bytes(of: state)),
-                let theirs = try? GossipState(decoding: &reply)
-            {
-                inbox.yield(Input(event: .pushPullAnswered(theirs)))
-            }
-            await connection.close()
+    /// Sends a state, and passes the peer's to the driver.
+    func exchange(_ state: GossipState, with peer: Endpoint) async -> SeedList.Finding {
+        do {
+            let connection: RPCClientConnection = try await RPCClientConnection.connect(to: peer)
+            defer { Task { await connection.close() } }
+            var reply: ByteBuffer = try await connection.call(Self.bytes(of: state))
+            let theirs: GossipState = try GossipState(decoding: &reply)
+            guard theirs.sender != state.sender else { return .itself }
+            try await driver.eventLoop.submit { driver.value?.handle(.pushPullAnswered(theirs)) }.get()
+            return theirs.cluster == state.cluster
+                ? .member : .unsuitable("it belongs to another group; check `cluster`")
+        } catch RPCFailure.notConnected(.refusedByRemote(.wrongCluster)) {
+            return .unsuitable("it is a node of Toystore, and not a GossipNode")
+        } catch RPCFailure.notConnected(let reason) {
+            return .silent("\(reason)")
+        } catch {
+            return .silent("\(error)")
         }
     }
 
     func close() async {
         await server.close()
         await datagrams.close()
-        inbox.finish()
-    }
-
-    private static func bind(host: String, port: Int, inbox: AsyncStream<Input>.Continuation) async throws -> (
-        server: RPCServer, datagrams: GossipSocket
-    ) {
-        let server = try await RPCServer(host: host, port: port) { request in
-            var bytes: ByteBuffer = request
-            let event: GossipEvent = .pushPullRequested(try GossipState(decoding: &bytes), PushPullID(rawValue: 0))
-            let (answers, reply) = AsyncStream<GossipState>.makeStream()
-            guard case .enqueued = inbox.yield(Input(event: event, reply: reply)) else { throw RPCFailure.busy }
-            for await state in answers { return Self.bytes(of: state) }
-            throw GossipRefusal.notTakingPart
-        }
-        do {
-            let handlers = GossipSocket.Handlers { inbox.yield(Input(event: .received($0, from: $1))) }
-            let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-            return (
-                server,
-                try await GossipSocket.bind(host: host, port: server.endpoint.port, eventLoop: loop, handlers: handlers)
-            )
-        } catch {
-            await server.close()
-            throw error
-        }
+        driver.eventLoop.execute { driver.value = nil }
     }
 
     private static func bytes(of state: GossipState) -> ByteBuffer {

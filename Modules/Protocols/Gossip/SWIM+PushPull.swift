@@ -84,7 +84,7 @@ extension SWIM {
     }
 
     /// The records of all known members, with this one first. O(n).
-    var state: GossipState {
+    package var state: GossipState {
         let others = table.entries.compactMap { $0?.update }
         return GossipState(cluster: cluster, sender: own.id, members: [GossipUpdate(own)] + others)
     }

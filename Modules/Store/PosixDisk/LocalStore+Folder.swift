@@ -5,6 +5,6 @@ extension LocalStore {
     public convenience init(folder: String) throws(StorageFailure) {
         var configuration = LogEngine.Configuration()
         configuration.seed = .random(in: 0 ... .max)
-        self.init(engine: try LogEngine(PosixFileSystem(), directory: folder, configuration: configuration))
+        try self.init(on: PosixFileSystem(), folder: folder, configuration: configuration)
     }
 }

@@ -1,5 +1,4 @@
-import CPosixDisk
-import Glibc
+import CPlatformCalls
 import StateMachines
 import Storage
 
@@ -16,13 +15,13 @@ final class PosixFile: StorageFile {
     }
 
     deinit {
-        close(descriptor)
+        toystore_close(descriptor)
     }
 
     func byteCount() throws(StorageFailure) -> Int {
-        var information = stat()
-        guard fstat(descriptor, &information) == 0 else { throw failure("determine the size of") }
-        return Int(information.st_size)
+        var status = toystore_status()
+        try PosixFileSystem.check(toystore_examine(descriptor, nil, &status), "determine the size of", path)
+        return Int(status.byte_count)
     }
 
     func preallocate(_ byteCount: Int) throws(StorageFailure) {
@@ -56,16 +55,13 @@ final class PosixFile: StorageFile {
         var buffer = ByteBuffer(capacity: byteCount)
         while buffer.readableBytes < byteCount {
             let missing = byteCount - buffer.readableBytes
-            let place = off_t(offset + buffer.readableBytes)
+            let place = Int64(offset + buffer.readableBytes)
             var result = 0
-            var code: Int32 = 0
             buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: missing) { bytes in
-                result = pread(descriptor, bytes.baseAddress, missing, place)
-                code = errno
+                result = toystore_read_at(descriptor, bytes.baseAddress, missing, place)
                 return max(0, result)
             }
-            if result == 0 { break }
-            if result < 0, code != EINTR { throw PosixFileSystem.failure(code, "read", path) }
+            if try PosixFileSystem.check(result, "read", path) == 0 { break }
         }
         return buffer
     }
@@ -73,30 +69,27 @@ final class PosixFile: StorageFile {
     func readIfCached(_ byteCount: Int, at offset: Int) throws(StorageFailure) -> ByteBuffer? {
         var buffer = ByteBuffer(capacity: byteCount)
         var result = 0
-        var code: Int32 = 0
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { bytes in
-            result = toystore_read_cached(descriptor, bytes.baseAddress, byteCount, off_t(offset))
-            code = errno
+            result = toystore_read_cached(descriptor, bytes.baseAddress, byteCount, Int64(offset))
             return max(0, result)
         }
         if result == byteCount { return buffer }
+        if result != -Int(EAGAIN) { try PosixFileSystem.check(result, "read", path) }
         // Only a part is cached, or nothing, or the file system cannot tell: the caller reads again where it may block.
-        if result >= 0 || code == EAGAIN || code == EOPNOTSUPP || code == EINTR { return nil }
-        throw PosixFileSystem.failure(code, "read", path)
+        return nil
     }
 
     func prefetch(_ byteCount: Int, at offset: Int) {
-        posix_fadvise(descriptor, off_t(offset), off_t(byteCount), POSIX_FADV_WILLNEED)
+        toystore_load_into_cache(descriptor, Int64(offset), Int64(byteCount))
     }
 
     func evict(_ byteCount: Int, at offset: Int) {
-        // A length of zero would mean the rest of the file.
-        if byteCount > 0 { posix_fadvise(descriptor, off_t(offset), off_t(byteCount), POSIX_FADV_DONTNEED) }
+        toystore_evict_from_cache(descriptor, Int64(offset), Int64(byteCount))
     }
 
     func dataSync() throws(StorageFailure) {
         // Never retried, whatever the reason: see LogEngine.
-        if fdatasync(descriptor) != 0 { throw failure("sync") }
+        try PosixFileSystem.check(toystore_sync_data(descriptor), "sync", path)
     }
 
     /// The most pieces in one call (IOV_MAX).
@@ -106,15 +99,11 @@ final class PosixFile: StorageFile {
         var written = 0
         while written < piece.readableBytes {
             let result = piece.withUnsafeReadableBytes { bytes in
-                pwrite(
+                toystore_write_at(
                     descriptor, bytes.baseAddress?.advanced(by: written), bytes.count - written,
-                    off_t(offset + written))
+                    Int64(offset + written))
             }
-            if result < 0 {
-                guard errno == EINTR else { throw failure("write") }
-            } else {
-                written += result
-            }
+            written += try PosixFileSystem.check(result, "write", path)
         }
     }
 
@@ -133,13 +122,11 @@ final class PosixFile: StorageFile {
                     iovec(iov_base: UnsafeMutableRawPointer(mutating: bytes.baseAddress), iov_len: bytes.count))
             }
         }
-        let result = pwritev(descriptor, vectors, Int32(vectors.count), off_t(offset))
-        let code = errno
+        let result = toystore_write_pieces(descriptor, vectors, Int32(vectors.count), Int64(offset))
         for owner in owners {
             owner.release()
         }
-        guard result >= 0 || code == EINTR else { throw PosixFileSystem.failure(code, "write", path) }
-        var written = max(0, result)
+        var written = try PosixFileSystem.check(result, "write", path)
         var place = offset
         for piece in group {
             let skipped = min(written, piece.readableBytes)
@@ -152,9 +139,5 @@ final class PosixFile: StorageFile {
             place += piece.readableBytes
         }
         return place
-    }
-
-    private func failure(_ attempt: String) -> StorageFailure {
-        PosixFileSystem.failure(errno, attempt, path)
     }
 }

@@ -1,4 +1,4 @@
-import Glibc
+import CPlatformCalls
 import Storage
 
 /// The lock of a directory: `flock` on the directory itself, and on a file in it. It ends with this object, or with the
@@ -18,10 +18,10 @@ final class PosixLock: DirectoryLock {
     /// Locks a directory, and takes over its descriptor. With `isReadOnly`, the file is only locked if it exists.
     init(_ descriptor: Int32, path: String, isReadOnly: Bool) throws(StorageFailure) {
         do throws(StorageFailure) {
-            guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else { throw Self.failure(errno, path) }
+            if case let result = toystore_lock(descriptor, false), result < 0 { throw Self.failure(-result, path) }
             file = try Self.lockFile(in: descriptor, path: path, isReadOnly: isReadOnly)
         } catch {
-            close(descriptor)
+            toystore_close(descriptor)
             throw error
         }
         self.descriptor = descriptor
@@ -30,31 +30,36 @@ final class PosixLock: DirectoryLock {
 
     deinit {
         if let file {
-            if !isReadOnly { unlinkat(descriptor, Self.fileName, 0) }
-            close(file)
+            // One with content is a file of the user's.
+            var status = toystore_status()
+            if !isReadOnly, toystore_examine(file, nil, &status) == 0, status.byte_count == 0 {
+                toystore_unlink(descriptor, Self.fileName)
+            }
+            toystore_close(file)
         }
-        close(descriptor)
+        toystore_close(descriptor)
     }
 
     /// Returns the descriptor of the locked file, or `nil` if the file system does not provide one.
     private static func lockFile(in directory: Int32, path: String, isReadOnly: Bool) throws(StorageFailure) -> Int32? {
         for _ in 0..<3 {
-            let flags = (isReadOnly ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC | O_NOFOLLOW
-            let file = openat(directory, fileName, flags, 0o600)
+            let file = toystore_open(
+                directory, fileName, isReadOnly ? toystore_as_shared_lock : toystore_as_exclusive_lock)
             guard file >= 0 else { return nil }
-            guard flock(file, (isReadOnly ? LOCK_SH : LOCK_EX) | LOCK_NB) == 0 else {
-                let code = errno
-                close(file)
+            if case let code = -toystore_lock(file, isReadOnly), code != 0 {
+                toystore_close(file)
                 // An NFS server without a lock service answers ENOLCK.
                 guard code == ENOLCK else { throw failure(code, path) }
                 return nil
             }
             // The last owner may have removed the file between the two calls.
-            var (opened, named) = (stat(), stat())
-            if fstat(file, &opened) == 0, fstatat(directory, fileName, &named, 0) == 0, opened.st_ino == named.st_ino {
+            var (opened, named) = (toystore_status(), toystore_status())
+            if toystore_examine(file, nil, &opened) == 0, toystore_examine(directory, fileName, &named) == 0,
+                opened.inode == named.inode
+            {
                 return file
             }
-            close(file)
+            toystore_close(file)
         }
         throw .locked(path)
     }

@@ -23,6 +23,7 @@ with_copy() {
     # Users other than root need a user namespace to mount.
     local unshare=(unshare --mount) flags=()
     [[ $1 == swift ]] && flags=(with_flags tls)
+    [[ $1 == swift && $2 != package ]] && set -- "${@:1:2}" "${native[@]}" "${@:3}"
     ((EUID == 0)) || unshare+=(--map-root-user)
     # SwiftPM has its locks in TMPDIR. Other scripts must not wait for the one of this copy.
     TMPDIR=$folder "${flags[@]}" "${unshare[@]}" bash -c '

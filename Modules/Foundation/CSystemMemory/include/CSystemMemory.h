@@ -13,7 +13,7 @@ void toystore_trim_heap(void);
 
 /// Changes the size of a region of memory and keeps its contents, like realloc. A new region is NULL with 0 bytes.
 /// Returns its address, or NULL if the region is unchanged for lack of memory. Unless a region is small, it has pages
-/// of its own: they move without being copied, and go back to the system when it shrinks.
+/// of its own: on Linux they move without being copied, and they go back to the system when it shrinks.
 void *toystore_resize_region(void *start, size_t byteCount, size_t newByteCount);
 
 /// Frees a region of toystore_resize_region.

@@ -90,7 +90,7 @@ final class ControlRunner: @unchecked Sendable {
         dialer: PeerDialer, shards: [ShardRunner], groups: GroupRouter, datagrams: GossipSocket, seeds: GossipSeeds,
         inventory: StoreInventory, randomSeed: UInt64
     ) {
-        eventLoop.execute {
+        eventLoop.execute { [self] in
             (self.shards, self.groups) = (shards, groups)
             self.datagrams = datagrams
             self.pushPullClient = PushPullClient(

@@ -1,7 +1,7 @@
 public import Gossip
 public import RPC
+public import RPCFraming
 public import StateMachines
-public import WireFormat
 
 /// A message that this node could not handle, or an exchange that failed.
 public enum MessageObservation: Sendable {

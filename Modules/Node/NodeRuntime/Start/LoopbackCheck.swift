@@ -25,7 +25,7 @@ struct LoopbackCheck {
     /// Throws if a peer is on another machine. `role` is its noun in the message. A name that does not resolve in time
     /// passes, so call this before each attempt.
     func check(_ peers: [Endpoint], role: String) async throws(StartFailure) {
-        for await (peer, address) in Self.addresses(of: peers) where !isOnThisMachine(address) {
+        for await (peer, address) in Self.addresses(of: peers) where !Endpoint(host: address, port: 0).isOnThisMachine {
             throw .configuration(
                 "the \(role) \(peer) is on another machine, but this node \(flaw.use), which no other machine can reach; set \(flaw.flag) to an address of this machine in the \(role)'s network"
             )
@@ -58,11 +58,5 @@ struct LoopbackCheck {
         return stream
     }
 
-    private func isOnThisMachine(_ address: String) -> Bool {
-        // A connection to the address of all interfaces stays on the machine too.
-        if Self.isLoopback(address) || address == "0.0.0.0" || address == "::" { return true }
-        return ((try? System.enumerateDevices()) ?? []).contains { $0.address?.ipAddress == address }
-    }
-
-    static func isLoopback(_ address: String) -> Bool { address.hasPrefix("127.") || address == "::1" }
+    static func isLoopback(_ address: String) -> Bool { Endpoint(host: address, port: 0).isLoopback }
 }

@@ -1,10 +1,15 @@
 #if TLS
+import CPlatformCalls
 import Crypto
-import FoundationEssentials
-import Glibc
 import NIOSSL
 import SwiftASN1
 import X509
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 extension ClusterSecret {
     /// Derives a key for one purpose (HKDF, RFC 5869). The purposes are part of the protocol.
@@ -84,10 +89,9 @@ struct DerivedAuthority {
     }
 
     private static func alternativeName(_ name: String) -> GeneralName? {
-        for (family, byteCount) in [(AF_INET, 4), (AF_INET6, 16)] {
-            var address = [UInt8](repeating: 0, count: byteCount)
-            if inet_pton(family, name, &address) == 1 { return .ipAddress(ASN1OctetString(contentBytes: address[...])) }
-        }
+        var address = [UInt8](repeating: 0, count: 16)
+        let byteCount: Int = toystore_parse_address(name, &address)
+        if byteCount > 0 { return .ipAddress(ASN1OctetString(contentBytes: address.prefix(byteCount))) }
         // One name with other characters would make strict clients refuse the certificate.
         let isHostName = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
         guard isHostName, !name.isEmpty else { return nil }

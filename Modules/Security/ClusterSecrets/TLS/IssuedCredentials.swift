@@ -1,9 +1,14 @@
 #if TLS
 import AccessControl
 import Crypto
-import FoundationEssentials
 import NIOCore
 import NIOSSL
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 /// The credentials of a node. A change of its files makes new ones, because a context cannot change its authorities.
 struct IssuedCredentials: NodeCredentials {

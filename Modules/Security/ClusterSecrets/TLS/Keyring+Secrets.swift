@@ -1,8 +1,13 @@
 #if TLS
 import AccessControl
 import Crypto
-import FoundationEssentials
 import NIOCore
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 extension Keyring {
     /// Creates a keyring that uses AES-256-GCM. Each token has its own key, so a seal cannot be moved to another one.

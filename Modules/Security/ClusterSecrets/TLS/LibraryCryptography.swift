@@ -1,11 +1,16 @@
 #if TLS
 import AccessControl
 import Crypto
-import FoundationEssentials
 import NIOCore
 import NIOSSL
 import SwiftASN1
 import X509
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 /// The cryptography of swift-nio-ssl, swift-certificates and swift-crypto.
 struct LibraryCryptography: Cryptography {

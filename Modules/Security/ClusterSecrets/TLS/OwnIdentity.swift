@@ -1,6 +1,11 @@
 #if TLS
-import FoundationEssentials
 import NIOSSL
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 /// An operator's own certificate and its key, checked against each other.
 struct OwnIdentity: Sendable {

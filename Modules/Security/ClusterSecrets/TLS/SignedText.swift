@@ -1,8 +1,13 @@
 #if TLS
 import AccessControl
 import Crypto
-import FoundationEssentials
 import NIOCore
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 /// The text that AWS's Signature Version 4 signs for a request, with the key that signs it.
 package struct SignedText {

@@ -1,7 +1,12 @@
 #if TLS
-import FoundationEssentials
 import NIOSSL
 import SwiftASN1
+
+#if canImport(FoundationEssentials)
+import FoundationEssentials
+#else
+import Foundation
+#endif
 
 /// The authorities at which a client's verification of a chain ends.
 package struct TrustAnchors {

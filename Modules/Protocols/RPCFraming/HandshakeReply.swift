@@ -141,7 +141,7 @@ extension HandshakeRefusal: CustomStringConvertible {
 
 extension String {
     /// Returns the longest prefix of whole characters that has at most `limit` bytes.
-    func cut(toByteCount limit: Int) -> String {
+    package func cut(toByteCount limit: Int) -> String {
         guard utf8.count > limit else { return self }
         var cut = ""
         var byteCount = 0

@@ -9,15 +9,15 @@ extension FrameKind {
     public static let replica = FrameKind(rawValue: 17)
     /// A `HandoffRequest` between nodes; answered by a `HandoffResponse`.
     public static let handoff = FrameKind(rawValue: 18)
-    /// A ``MembershipExchange`` between nodes; answered by another.
+    /// A `MembershipExchange` between nodes; answered by another.
     public static let exchange = FrameKind(rawValue: 19)
-    /// A `GossipState` between nodes; answered by a ``PushPullReply``.
+    /// A `GossipState` between nodes; answered by a `PushPullReply`.
     public static let pushPull = FrameKind(rawValue: 20)
-    /// A ``ClusterRequest``; answered by JSON of at most ``ClusterRequest/answerByteLimit`` bytes.
+    /// A `ClusterRequest`; answered by JSON of at most `ClusterRequest.answerByteLimit` bytes.
     public static let query = FrameKind(rawValue: 21)
-    /// An empty message between nodes; answered by ``NodeStatistics``.
+    /// An empty message between nodes; answered by `NodeStatistics`.
     public static let statistics = FrameKind(rawValue: 22)
-    /// A ``FormationNote`` between new nodes that have not formed a cluster yet; answered by another.
+    /// A `FormationNote` between new nodes that have not formed a cluster yet; answered by another.
     public static let formation = FrameKind(rawValue: 23)
     /// An `Exchange` of an atomic operation between nodes; answered by an `ExchangeAnswer`.
     package static let consensus = FrameKind(rawValue: 24)
