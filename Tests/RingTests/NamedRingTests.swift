@@ -19,6 +19,13 @@ import Testing
         #expect(keys.count { after.owners(of: $0) != before.owners(of: $0) } < 640)
     }
 
+    @Test func `a name's share follows its weight`() throws {
+        let single = try #require(RingConfiguration(replicas: 1))
+        let ring = HashRing(names: ["a", "b", "c"], weights: ["a": 200, "absent": 1], configuration: single)
+        #expect((900...1100).contains(keys.count { ring.owners(of: $0) == ["a"] }))
+        #expect((420...580).contains(keys.count { ring.owners(of: $0) == ["b"] }))
+    }
+
     @Test func `the placement is the same in every release`() {
         let ring = HashRing(names: ["a", "b", "c", "d", "e"])
         #expect(

@@ -10,14 +10,26 @@ extension HashRing {
     ///
     /// - Precondition: There are at most ``Membership/limit`` different names.
     public convenience init(names: some Sequence<String>, configuration: RingConfiguration = .standard) {
+        self.init(names: names, weights: [:], configuration: configuration)
+    }
+
+    /// Creates a ring of names whose shares are in proportion to their weights. A name that `weights` lacks has the
+    /// weight 100. A member has at most one copy of a key, so with several replicas, a large weight may not be met.
+    ///
+    /// - Precondition: There are at most ``Membership/limit`` different names, with weights from 1 to 10,000.
+    public convenience init(
+        names: some Sequence<String>, weights: [String: Int], configuration: RingConfiguration = .standard
+    ) {
         // Strings that differ in their bytes can be equal, and a set would keep whichever came first.
         let distinct: [[UInt8]] = Set(names.map { Array($0.utf8) }).sorted { $0.lexicographicallyPrecedes($1) }
         precondition(distinct.count <= Membership.limit, "a ring has at most \(Membership.limit) members")
         let members: [Member] = distinct.map { name in
             let (high, low): (UInt64, UInt64) = Murmur3.hash128(name, seed: 1)
+            let text: String = String(decoding: name, as: UTF8.self)
+            let weight: UInt32 = weights[text].map(UInt32.init(clamping:)) ?? Member.standardWeight
+            precondition(Member.weightLimits.contains(weight), "the weight of \(text) is not in \(Member.weightLimits)")
             return Member(
-                id: NodeID(high: high, low: low), name: String(decoding: name, as: UTF8.self), host: "", port: 0,
-                state: .up,
+                id: NodeID(high: high, low: low), name: text, host: "", port: 0, weight: weight, state: .up,
                 holdings: .none(of: configuration.partitions), softwareVersion: Self.placingRelease)
         }
         self.init(Membership(members), configuration: configuration)
