@@ -40,7 +40,7 @@ struct SeedWatch: Sendable {
         while !unconfirmed.isEmpty, (try? await Task.sleep(for: pause)) != nil {
             pause = min(pause * 2, .seconds(30))
             var remaining: [Endpoint] = []
-            for (seed, answer) in zip(unconfirmed, await inquiries.ask(unconfirmed)) {
+            for (seed, answer) in await inquiries.ask(seeds: unconfirmed) {
                 guard let problem = problem(with: answer.finding, of: seed) else {
                     if case .member(_, isStarting: false) = answer.finding, var exchange = answer.exchange,
                         let node = answer.node
@@ -60,7 +60,7 @@ struct SeedWatch: Sendable {
                     observers.observe(.start(.resumed(despite: problem)))
                 }
             }
-            unconfirmed = remaining
+            unconfirmed = unconfirmed.filter(remaining.contains)
         }
     }
 

@@ -51,6 +51,39 @@ struct InquiryClient: Sendable {
         }
     }
 
+    /// Asks each address of some seeds, and returns the answers that matter, in the order of the seeds. Each has one at
+    /// least.
+    func ask(seeds: [Endpoint], sending note: FormationNote? = nil) async -> [(seed: Endpoint, answer: Answer)] {
+        await withTaskGroup(of: (Int, [Answer]).self) { group in
+            for (index, seed) in seeds.enumerated() {
+                group.addTask {
+                    do throws(ConnectionCloseReason) {
+                        let endpoints: [Endpoint] = try await NameLookups.shared.endpoints(
+                            of: seed, within: Self.timeout)
+                        return (index, Self.relevant(await ask(endpoints, sending: note)))
+                    } catch {
+                        return (index, [Answer(finding: .silent("\(error)"))])
+                    }
+                }
+            }
+            let answers: [(Int, [Answer])] = await group.reduce(into: []) { $0.append($1) }
+            return answers.sorted { $0.0 < $1.0 }.flatMap { index, answers in answers.map { (seeds[index], $0) } }
+        }
+    }
+
+    /// Leaves out what only says that a name has outdated addresses too, or some of the other IP version.
+    static func relevant(_ answers: [Answer]) -> [Answer] {
+        let hasMember: Bool = answers.contains { if case .member = $0.finding { true } else { false } }
+        let kept: [Answer] = answers.filter {
+            switch $0.finding {
+            case .silent: false
+            case .otherName: !hasMember
+            case .itself, .member, .new: true
+            }
+        }
+        return kept.isEmpty ? answers.suffix(1) : kept
+    }
+
     private func ask(_ endpoint: Endpoint, sending note: FormationNote?) async -> Answer {
         let connection: RPCClientConnection
         do throws(RPCFailure) {

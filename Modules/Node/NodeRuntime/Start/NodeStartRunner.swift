@@ -34,8 +34,8 @@ struct NodeStartRunner {
             try await loopback?.check(seeds, role: "seed")
             let note = formation?.expire()
             let contacts = formation?.contacts.map(\.endpoint) ?? []
-            let endpoints = seeds + contacts.filter { !seeds.contains($0) }
-            let answers = await inquiries.ask(endpoints, sending: note)
+            let asked = await inquiries.ask(seeds: seeds + contacts.filter { !seeds.contains($0) }, sending: note)
+            let answers = asked.map(\.answer)
             for answer in answers {
                 if let note = answer.note {
                     formation?.receive(note)
@@ -45,7 +45,7 @@ struct NodeStartRunner {
                 return (try createClusterTogether(newCluster), [])
             }
             start.followedClusterID = formation?.followedClusterID ?? 0
-            start.seeds = zip(endpoints, answers).map { endpoint, answer in
+            start.seeds = asked.map { endpoint, answer in
                 var finding = answer.finding
                 if case .otherName = finding, !seeds.contains(endpoint) {
                     // A node of another cluster now uses the address of a new node. Only seeds must belong to the right
@@ -54,7 +54,7 @@ struct NodeStartRunner {
                 }
                 return SeedReport(seed: "\(endpoint)", finding: finding)
             }
-            let open = zip(endpoints, answers).filter { seeds.contains($0.0) && !$0.1.finding.isConfirmed }.map(\.0)
+            let open = seeds.filter { seed in asked.contains { $0.seed == seed && !$0.answer.finding.isConfirmed } }
             switch start.outcome {
             case .createCluster:
                 return (try createCluster(), [])
