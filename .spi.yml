@@ -1,7 +1,8 @@
 version: 1
 builder:
   configs:
-    - documentation_targets:
+    - platform: linux
+      documentation_targets:
         [Toystore, ClusterClient, AntiEntropy, AsyncNodeService, Backup, Causality, ClusterAdministration,
          ClusterSimulator, ConnectionAdmission, Coordinator, Gossip, Hashing, Histories, ModelChecker, NodeCore,
          NodeDashboard, NodeHTTPAPI, NodeMetrics, NodeRedisAPI, NodeRuntime, NodeSettings, PosixDisk, RPC, Reaping,

@@ -44,6 +44,24 @@ jobs:
           compression-level: 0
           if-no-files-found: error
 
+  libraries-on-macos:
+    runs-on: macos-26
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          path: toystore
+          persist-credentials: false
+      - name: Build the client
+        run: swift build --package-path toystore --target ClusterClient
+      - name: Run the examples of the libraries
+        run: |
+          cp -R toystore/Tests/BlackBox/libraries .
+          for name in hashing ring gossip storage rpc cart causality; do
+            swift run --package-path libraries "$name-example" >output
+            diff <(sed -n 's#^ *print(.*  // ##p' "libraries/Sources/$name-example/main.swift") output
+          done
+
   publish:
     needs: build
     runs-on: ubuntu-24.04

@@ -8,9 +8,9 @@ let examples: [(name: String, products: [String])] = [
     ("gossip", ["GossipNetwork"]),
     ("storage", ["Storage", "PosixDisk"]),
     ("rpc", ["RPC"]),
-    ("coordinator", ["AsyncCoordinator"]),
+    ("cart", ["AsyncCoordinator"]),
     ("causality", ["Causality"]),
-    ("shards", ["GossipNetwork", "Ring", "Storage", "PosixDisk", "RPC"]),
+    ("shards", ["GossipNetwork", "Ring", "PosixDisk", "RPC"]),
 ]
 
 let package = Package(
@@ -19,4 +19,8 @@ let package = Package(
     targets: examples.map { name, products in
         .executableTarget(
             name: "\(name)-example", dependencies: products.map { .product(name: $0, package: "toystore") })
-    })
+    } + [
+        // These two are for the tests.
+        .executableTarget(name: "callers", dependencies: [.product(name: "RPC", package: "toystore")]),
+        .executableTarget(name: "seeker", dependencies: [.product(name: "GossipNetwork", package: "toystore")]),
+    ])

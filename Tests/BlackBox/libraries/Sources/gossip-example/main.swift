@@ -1,12 +1,14 @@
 import GossipNetwork
 
 let first = try await GossipNode(port: 0)  // 0: any free port
-let second = try await GossipNode(port: 0, seeds: ["\(first.address)"], metadata: ByteBuffer(string: "birch"))
+let second = try await GossipNode(port: 0, seeds: ["\(first.address)"])
+try await second.join()
+print(await first.members.count, "members")  // 2 members
 
-for await case .joined(let member) in first.events {
-    print(String(buffer: member.metadata), "has joined")  // birch has joined
+try await second.setMetadata(ByteBuffer(string: "ready"))
+for await case .changed(let member) in first.events {
+    print("the second is", String(buffer: member.metadata))  // the second is ready
     break
 }
-print(await first.members.count, "members")  // 2 members
 await second.leave()
 await first.leave()

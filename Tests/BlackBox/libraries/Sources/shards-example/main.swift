@@ -2,21 +2,21 @@ import GossipNetwork
 import PosixDisk
 import RPC
 import Ring
-import Storage
 
 // shards PORT [SEED…] reads lines: "KEY VALUE" stores a value at the owner of its key, and "KEY" prints it.
 let port = CommandLine.arguments.dropFirst().first.flatMap { Int($0) } ?? 7946
-let store = try LocalStore(folder: "shard-\(port)")
+let store = try await AsyncLocalStore(folder: "shard-\(port)")
 
 let server = try await RPCServer(port: port + 1) { [store] request in
     let words = String(buffer: request).split(separator: " ", maxSplits: 1).map(String.init)
-    if words.count == 2 { try store.put(words[1], for: words[0]) }
-    return try words.first.flatMap(store.get) ?? ByteBuffer(string: "nothing")
+    if words.count == 2 { try await store.put(words[1], for: words[0]) }
+    return try await store.get(words.first ?? "") ?? ByteBuffer(string: "nothing")
 }
 
 // A member's name is the address of its server.
 let seeds = Array(CommandLine.arguments.dropFirst(2))
 let node = try await GossipNode(port: port, seeds: seeds, metadata: ByteBuffer(string: "\(server.endpoint)"))
+try await node.join(timeout: .seconds(30))
 
 while let line = readLine() {
     guard let key = line.split(separator: " ").first.map(String.init) else { continue }
@@ -32,5 +32,5 @@ while let line = readLine() {
     }
 }
 await node.leave()
-await server.close()
-try store.close()
+await server.close(grace: .seconds(5))
+try await store.close()
