@@ -154,13 +154,23 @@ import Testing
         await #expect(throws: RequestFailure.tooManySiblings(limit: 1024)) {
             try await quorum.delete("crowded", context: CausalContext())
         }
+
+        var old = Object()
+        let writers = (UInt64(1)...32_768).map { ActorID(node: NodeID(high: 0, low: $0), epoch: 1) }
+        let past = CausalContext(VersionVector(writers.map { Dot(actor: $0, counter: 1) }))
+        old.write(.tombstone, timestamp: .zero, seeing: .seen(past), as: writers[0])
+        for replica in all { try await replica.merge(old, into: "old") }
+        await #expect(throws: RequestFailure.self) { try await quorum.put("milk", for: "old") }
+        await #expect(throws: RequestFailure.self) { try await quorum.update("old") { _ in nil } }
     }
 
     @Test func `a hanging replica holds a bounded number of bytes`() async throws {
         actor Hanging: QuorumReplica {
             var held: [CheckedContinuation<Void, Never>]? = []
+            var keys: [String] = []
             func copy(of key: String) -> Object? { nil }
             func merge(_ object: Object, into key: String) async {
+                keys.append(key)
                 guard held != nil else { return }
                 await withCheckedContinuation { held?.append($0) }
             }
@@ -170,5 +180,8 @@ import Testing
         let quorum = Quorum(replicas: [all[0], all[1], hanging], timeout: .seconds(50))
         for _ in 0..<100 { try await quorum.put(ByteBuffer(repeating: 1, count: 1 << 20), for: "cart") }
         #expect(await hanging.release() <= 16)
+        // Calls that still waited would come before this one.
+        while await !hanging.keys.contains("last") { try await quorum.put("milk", for: "last") }
+        #expect(await hanging.keys.count { $0 == "cart" } <= 16)
     }
 }

@@ -1,5 +1,4 @@
 import Gossip
-import GossipNetwork
 import NIOCore
 import NIOPosix
 import PortFixture
@@ -7,6 +6,8 @@ import RPC
 import StateMachines
 import Synchronization
 import Testing
+
+@testable import GossipNetwork
 
 @Suite(.timeLimit(.minutes(1))) struct GossipNodeTests {
     private func names(at node: GossipNode) async -> [String] {
@@ -46,8 +47,6 @@ import Testing
             ("the host", { try await GossipNode(host: "0.0.0.0", port: 0) }),
             ("the seed", { try await GossipNode(port: 0, seeds: ["a b"]) }),
             ("the seed", { try await GossipNode(port: 0, seeds: ["127.0.0.1"]) }),
-            ("the seed 192.0.2.1:1 cannot", { try await GossipNode(port: 0, seeds: ["192.0.2.1:1"]) }),
-            ("the seed [::1]:1 cannot", { try await GossipNode(port: 0, seeds: ["[::1]:1"]) }),
             ("the advertised", { try await GossipNode(port: 0, advertising: "name") }),
             ("the metadata", { try await GossipNode(port: 0, metadata: ByteBuffer(repeating: 0, count: 513)) }),
         ]
@@ -87,6 +86,34 @@ import Testing
         await #expect(throws: GossipNode.Failure.self) { try await first.join() }
     }
 
+    @Test(arguments: [("192.0.2.1:1", "it is on another machine"), ("[::1]:1", "the other IP version")])
+    func `a seed that could not reach a member is not asked, and fails only the join`(seed: String, reason: String)
+        async throws
+    {
+        let node = try await GossipNode(port: 0, seeds: [seed])
+        let failure = await #expect(throws: GossipNode.Failure.self) { try await node.join(timeout: .seconds(3600)) }
+        #expect(failure?.description.contains(reason) == true)
+        await node.leave()
+    }
+
+    @Test(arguments: ["127.0.0.1", "localhost"]) func `a member that is its only seed has joined`(host: String)
+        async throws
+    {
+        let port = try reservePort()
+        let node = try await GossipNode(port: port, seeds: ["\(host):\(port)"])
+        try await node.join(timeout: .seconds(3600))
+        await node.leave()
+    }
+
+    @Test func `a name's other addresses count beside a member's own, and only names have aliases`() throws {
+        let place = try GossipPlace(host: "127.0.0.1", port: 0, advertising: nil)
+        var seeds = try SeedList(["all:1", "127.0.0.1:2"], for: place)
+        #expect(seeds.addresses[1] == GossipAddress(host: "127.0.0.1", port: 2))
+        seeds.note([.itself, .unsuitable("another group")], of: seeds.addresses[0])
+        seeds.note([.itself], of: seeds.addresses[1])
+        #expect(seeds.reasons == "all:1: another group")
+    }
+
     @Test func `each reader gets the events, also after another was cancelled`() async throws {
         let first = try await GossipNode(port: 0)
         let impatient = Task { for await _ in first.events {} }
@@ -114,13 +141,23 @@ import Testing
     }
 
     @Test func `a member without seeds joins those that probe its predecessor`() async throws {
-        var configuration = GossipConfiguration()
-        (configuration.probeInterval, configuration.probeTimeout) = (.milliseconds(100), .milliseconds(50))
-        let other = try await GossipNode(port: 0, metadata: ByteBuffer(string: "b"), configuration: configuration)
-        let restarted = try await GossipNode(port: 0, metadata: ByteBuffer(string: "a"))
-        try await introduce(at: restarted.address, as: .alive, to: other)
-        try await wait(until: restarted, knows: ["a", "b"])
-        for node in [other, restarted] { await node.leave() }
+        let restarted = try await GossipNode(port: 0)
+        let (requests, asked) = AsyncStream<Void>.makeStream()
+        let server = try await RPCServer(port: reservePort()) { request in
+            asked.yield()
+            return request
+        }
+        let prober = try await GossipSocket.bind(
+            host: "127.0.0.1", port: server.endpoint.port, eventLoop: MultiThreadedEventLoopGroup.singleton.next(),
+            handlers: GossipSocket.Handlers { _, _ in })
+        let pings = prober.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(100)) { _ in
+            prober.send(Self.ping(NodeID(high: 2, low: 2)), to: restarted.address)
+        }
+        #expect(await requests.first { true } != nil)
+        pings.cancel()
+        await prober.close()
+        await server.close()
+        await restarted.leave()
     }
 
     @Test func `an unreachable member is forgotten in time`() async throws {
@@ -148,12 +185,9 @@ import Testing
         let prober = try await GossipSocket.bind(
             host: "127.0.0.1", port: 0, eventLoop: MultiThreadedEventLoopGroup.singleton.next(),
             handlers: GossipSocket.Handlers { _, _ in answer.isSet.store(true, ordering: .relaxed) })
-        let ping = GossipDatagram(
-            cluster: ClusterTag(name: "gossip"),
-            message: .ping(sequence: 1, source: NodeID(high: 1, low: 1), target: target, digest: 0), updates: [])
         let end = ContinuousClock.now + .seconds(40)
         let pings = prober.eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(200), delay: .seconds(1)) { _ in
-            prober.send(ping, to: node.address)
+            prober.send(Self.ping(target), to: node.address)
         }
         await withDiscardingTaskGroup { group in
             for _ in 0..<1000 { group.addTask { while !answer.isSet.load(ordering: .relaxed), .now < end {} } }
@@ -162,6 +196,12 @@ import Testing
         pings.cancel()
         await prober.close()
         await node.leave()
+    }
+
+    private static func ping(_ target: NodeID) -> GossipDatagram {
+        GossipDatagram(
+            cluster: ClusterTag(name: "gossip"),
+            message: .ping(sequence: 1, source: NodeID(high: 1, low: 1), target: target, digest: 0), updates: [])
     }
 
     /// Tells a member of one that does not run.

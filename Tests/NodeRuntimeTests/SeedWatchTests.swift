@@ -13,6 +13,19 @@ import WireFormat
 
 @Suite("Seeds that did not answer when a node started")
 struct SeedWatchTests {
+    @Test func `a name is not confirmed by this node alone while another of its addresses is silent`() {
+        func relevant(_ findings: KeyValuePairs<String, SeedReport.Finding>) -> [SeedReport.Finding] {
+            InquiryClient.relevant(
+                findings.map { InquiryClient.Answer(finding: $0.value) },
+                from: findings.map { Endpoint(host: $0.key, port: 1) }
+            ).map(\.finding)
+        }
+        #expect(relevant(["10.0.0.1": .itself, "10.0.0.2": .silent("late")]) == [.itself, .silent("late")])
+        #expect(relevant(["127.0.0.1": .itself, "::1": .silent("refused")]) == [.itself])
+        #expect(relevant(["10.0.0.1": .new, "10.0.0.2": .silent("gone")]) == [.new])
+        #expect(relevant(["::1": .silent("first"), "127.0.0.1": .silent("last")]) == [.silent("last")])
+    }
+
     @Test(
         "They are contacted until they answer, and a seed of another cluster is logged as an error",
         .timeLimit(.minutes(1)))

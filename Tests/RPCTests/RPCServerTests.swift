@@ -120,6 +120,61 @@ import WireFormat
         await server.close()
     }
 
+    @Test func `a full server runs one call of a connection at a time`() async throws {
+        final class Count: Sendable { let value = Mutex((now: 0, most: 0)) }
+        let running = Count()
+        let server = try await RPCServer(at: Endpoint(host: "127.0.0.1", port: 0), load: ServerLoad(byteLimit: 1)) {
+            running.value.withLock { $0 = ($0.now + 1, max($0.most, $0.now + 1)) }
+            defer { running.value.withLock { $0.now -= 1 } }
+            try await Task.sleep(for: .milliseconds(20))
+            return $0
+        }
+        let client = try await RPCClientConnection.connect(to: server.endpoint)
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<8 {
+                group.addTask { _ = try await client.call(ByteBuffer(string: "a"), timeout: .seconds(50)) }
+            }
+        }
+        #expect(running.value.withLock { $0.most } == 1)
+        await client.close()
+        await server.close()
+    }
+
+    @Test(arguments: ["close", "silence", "time limit"])
+    func `replies that nobody reads are counted, and dropped in the end`(end: String) async throws {
+        var configuration = RPCConfiguration()
+        configuration.keepaliveInterval = end == "silence" ? .milliseconds(300) : .seconds(3600)
+        let (load, reply) = (ServerLoad(byteLimit: 1), ByteBuffer(repeating: 1, count: 8 << 20))
+        let (beginnings, began) = AsyncStream<Void>.makeStream()
+        let gate = Task { for await _ in beginnings.prefix(32) {} }
+        let server = try await RPCServer(
+            at: Endpoint(host: "127.0.0.1", port: 0), load: load, configuration: configuration
+        ) { _ in
+            began.yield()
+            await gate.value
+            return reply
+        }
+        let raw = try await RawSocket.connect(
+            to: server.endpoint, on: MultiThreadedEventLoopGroup.singleton, reads: false)
+        var bytes = frameBytes(.hello, 0, Hello.ofApplication(as: .client).encode)
+        for id in UInt64(1)...32 {
+            if end == "time limit" {
+                bytes.writeImmutableBuffer(frameBytes(.timeLimit, id) { $0.writeInteger(UInt64(1000)) })
+            }
+            bytes.writeImmutableBuffer(frameBytes(.application, id))
+        }
+        try await raw.send(bytes)
+        await gate.value
+        if end == "close" {
+            while !load.isFull { try await Task.sleep(for: .milliseconds(5)) }
+            try await raw.channel.close()
+        }
+        await load.drain(within: .seconds(3600))
+        #expect(!load.isFull)
+        try? await raw.channel.close()
+        await server.close()
+    }
+
     @Test func `replies wait for their reader`() async throws {
         let reply = ByteBuffer(repeating: 1, count: 1 << 20)
         let server = try await RPCServer(port: 0) { _ in reply }
@@ -154,6 +209,8 @@ import WireFormat
             while true { _ = try await client.call(ByteBuffer(), timeout: .seconds(50)) }
         }
         #expect(refusal?.description.hasPrefix("the server is closing") == true)
+        // A server that does not wait for the call would close the connection meanwhile.
+        try await Task.sleep(for: .milliseconds(200))
         releaser.finish()
         #expect(try await reply == ByteBuffer(string: "milk"))
         await closed

@@ -47,7 +47,7 @@ import VirtualDisk
         try store.put("new", for: "after")
         for key in ["before", "absent"] { #expect(throws: StorageFailure.damaged) { try store.get(key) } }
         #expect(try store.get("after") == ByteBuffer(string: "new"))
-        #expect(throws: StorageFailure.damaged) { try store.entries() }
+        #expect(throws: StorageFailure.damaged) { try store.entries(prefix: "after") }
         try store.engine.forgetLoss()
         #expect(try store.get("before") == ByteBuffer(string: "old") && store.get("absent") == nil)
     }
@@ -95,6 +95,13 @@ import VirtualDisk
             try #require(
                 listed == wanted.map { .init(key: ByteBuffer(bytes: $0.key), value: ByteBuffer(integer: $0.value)) })
         }
+    }
+
+    @Test func `a listing fails while the process has no file descriptor left`() throws {
+        let disk = MeteredDisk(VirtualFileSystem())
+        let store = try open(disk)
+        disk.refuseListings(2)
+        #expect(throws: StorageFailure.busy) { try store.entries() }
     }
 
     @Test func `queued writes share one sync`() throws {

@@ -53,6 +53,7 @@ final class MeteredDisk: FileSystem {
     private let zeros: Mutex<Int> = Mutex(0)
     private let written: Mutex<Int> = Mutex(0)
     private let syncs: Mutex<Int> = Mutex(0)
+    private let refusals: Mutex<Int> = Mutex(0)
     private let files: Mutex<(open: Int, most: Int)> = Mutex((0, 0))
 
     init(_ disk: any FileSystem) {
@@ -63,6 +64,8 @@ final class MeteredDisk: FileSystem {
     var writtenBytes: Int { written.withLock { $0 } }
     var syncCount: Int { syncs.withLock { $0 } }
     var mostOpenFiles: Int { files.withLock { $0.most } }
+
+    func refuseListings(_ count: Int) { refusals.withLock { $0 = count } }
 
     /// Returns the reads that `body` causes.
     func reads(during body: () throws -> Void) rethrows -> [Read] {
@@ -79,8 +82,12 @@ final class MeteredDisk: FileSystem {
         File(try disk.createFile(path), path: path, disk: self)
     }
 
+    func list(_ directory: String) throws(StorageFailure) -> [String] {
+        guard refusals.withLock({ exchange(&$0, with: max($0 - 1, 0)) }) == 0 else { throw .busy }
+        return try disk.list(directory)
+    }
+
     func createDirectory(_ path: String) throws(StorageFailure) { try disk.createDirectory(path) }
-    func list(_ directory: String) throws(StorageFailure) -> [String] { try disk.list(directory) }
     func rename(_ path: String, to newPath: String) throws(StorageFailure) { try disk.rename(path, to: newPath) }
     func link(_ path: String, to newPath: String) throws(StorageFailure) { try disk.link(path, to: newPath) }
     func unlink(_ path: String) throws(StorageFailure) { try disk.unlink(path) }

@@ -11,6 +11,9 @@ extension Endpoint {
         self.init(host: host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host, port: port)
     }
 
+    /// Whether the host, which is an IP address, has version 6.
+    package var isIPv6: Bool { host.contains(":") }
+
     /// Whether the host is an IP address that no other machine can reach.
     package var isLoopback: Bool { host.hasPrefix("127.") || host == "::1" }
 

@@ -110,7 +110,8 @@ extension RPCConnection {
     /// Checks the last keepalive interval. A frame only sets a flag, and does not read the clock.
     private func tick() {
         guard phase == .open else { return }
-        if heardSinceTick || isInputHeld || drainedSinceTick() {
+        // Held input hides the remote end's signs of life, but a client still has to take its replies.
+        if heardSinceTick || isInputHeld && (isWritable || !isInbound) || drainedSinceTick() {
             silentIntervals = 0
         } else {
             silentIntervals += 1

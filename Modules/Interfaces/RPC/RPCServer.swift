@@ -13,7 +13,7 @@ public final class RPCServer: Sendable {
     public typealias Handler = @Sendable (_ request: ByteBuffer) async throws -> ByteBuffer
 
     private let listener: RPCListener
-    private let load: ServerLoad = ServerLoad()
+    private let load: ServerLoad
 
     /// Where it listens, with the port that the system has chosen if 0 was given.
     public var endpoint: Endpoint { listener.endpoint }
@@ -22,19 +22,30 @@ public final class RPCServer: Sendable {
     /// gives up, or if the connection ends.
     ///
     /// Further calls of a connection wait while it has 1,024 calls or 32 MiB of requests in progress, or while its
-    /// client does not read the replies. From 256 MiB in all, each connection has only one call at a time.
-    public init(host: String = Endpoint.standardHost, port: Int, handler: @escaping Handler) async throws(ListenFailure)
+    /// client does not read the replies. From 256 MiB of requests and unsent replies in all, each connection has only
+    /// one call at a time.
+    public convenience init(host: String = Endpoint.standardHost, port: Int, handler: @escaping Handler)
+        async throws(ListenFailure)
     {
-        let endpoint = Endpoint(host: host, port: port)
+        try await self.init(
+            at: Endpoint(host: host, port: port), load: ServerLoad(byteLimit: 256 << 20), handler: handler)
+    }
+
+    init(
+        at endpoint: Endpoint, load: ServerLoad, configuration: RPCConfiguration = RPCConfiguration(),
+        handler: @escaping Handler
+    ) async throws(ListenFailure) {
+        self.load = load
         do throws(ListenFailure) {
-            guard (0...Endpoint.portLimit).contains(port) else {
+            guard (0...Endpoint.portLimit).contains(endpoint.port) else {
                 throw ListenFailure(IOError(errnoCode: EINVAL, reason: "no such port"), of: .rpc, at: endpoint)
             }
-            let acceptor = RPCAcceptor(hello: .ofApplication(as: .peer)) { [load] in
+            let acceptor = RPCAcceptor(hello: .ofApplication(as: .peer)) {
                 ServedCalls(over: $0, within: load, handler: handler)
             }
             listener = try await RPCListener.bind(
-                to: endpoint, acceptor: acceptor, group: MultiThreadedEventLoopGroup.singleton)
+                to: endpoint, acceptor: acceptor, group: MultiThreadedEventLoopGroup.singleton,
+                configuration: configuration)
         } catch var failure {
             failure.isOfApplication = true
             throw failure

@@ -10,7 +10,8 @@ import StateMachines
 final class ServedCalls: RPCConnectionDelegate {
     private struct Call {
         let id: UInt64
-        let byteCount: Int
+        /// Of the request, and of the reply once there is one.
+        var byteCount: Int
         let task: Task<Void, Never>
         var deadline: NIODeadline?
         var isAbandoned: Bool = false
@@ -82,16 +83,21 @@ final class ServedCalls: RPCConnectionDelegate {
             do { reply = Reply(number: number, flags: .reply, payload: try await handler(request)) } catch {
                 reply = ServedCalls.failure(of: number, "\(error)")
             }
-            bound.eventLoop.execute {
-                bound.value.replies.append(reply)
-                bound.value.sendReplies()
-            }
+            bound.eventLoop.execute { bound.value.finish(with: reply) }
         }
         calls[lastNumber] = Call(id: frame.requestID, byteCount: request.readableBytes, task: task, deadline: deadline)
         numbers[frame.requestID] = lastNumber
         byteCount += request.readableBytes
         if deadline != nil { sweepLater() }
         regulateInput()
+    }
+
+    private func finish(with reply: Reply) {
+        calls[reply.number]?.byteCount += reply.payload.readableBytes
+        byteCount += reply.payload.readableBytes
+        load.grow(by: reply.payload.readableBytes)
+        replies.append(reply)
+        sendReplies()
     }
 
     private func abandon(_ number: UInt64) {
@@ -109,6 +115,7 @@ final class ServedCalls: RPCConnectionDelegate {
                 guard let deadline = call.deadline else { continue }
                 if deadline <= now { abandon(number) } else { sweepLater() }
             }
+            sendReplies()
         }
     }
 

@@ -9,11 +9,14 @@ final class ServerLoad: Sendable {
         var closers: [AsyncStream<Never>.Continuation] = []
     }
 
-    private static let byteLimit: Int = 256 << 20
-
+    private let byteLimit: Int
     private let state: Mutex<State> = Mutex(State())
 
-    var isFull: Bool { state.withLock { $0.byteCount >= Self.byteLimit } }
+    init(byteLimit: Int) {
+        self.byteLimit = byteLimit
+    }
+
+    var isFull: Bool { state.withLock { $0.byteCount >= byteLimit } }
 
     /// Counts a call. Returns `false` instead if the server is closing.
     func begin(byteCount: Int) -> Bool {
@@ -24,6 +27,8 @@ final class ServerLoad: Sendable {
             return true
         }
     }
+
+    func grow(by byteCount: Int) { state.withLock { $0.byteCount += byteCount } }
 
     func end(byteCount: Int) {
         state.withLock { state in

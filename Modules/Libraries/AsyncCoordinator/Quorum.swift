@@ -22,7 +22,8 @@ public protocol QuorumReplica: Sendable {
 /// an unknown outcome may still take effect. If the task is cancelled, a request that is under way ends as if its time
 /// were up, and a new one throws a `CancellationError`.
 ///
-/// Each quorum that writes a key adds some 20 bytes to it for good, so keep one for the life of a process.
+/// Each quorum that writes a key adds some 20 bytes to it for good, and a key takes 32,768 writers. So keep one
+/// quorum for the life of a process.
 public final class Quorum: Sendable {
     /// The values of a key, and the context with which a write replaces exactly these.
     public struct Reading: Sendable {
@@ -40,6 +41,8 @@ public final class Quorum: Sendable {
     /// The most values of a key that a write with a context leaves. Writes with old contexts would add up to an object
     /// that no replica can decode.
     private static let siblingLimit: Int = 1024
+    /// The most writers of a key. Replicas decode twice as many, which leaves room for concurrent ones.
+    private static let writerLimit: Int = CausalityLimits().actors / 2
 
     private let replicas: [ReplicaCalls.Replica]
     private let timeout: Duration
@@ -113,7 +116,7 @@ public final class Quorum: Sendable {
         var seen: CausalContext = object.context
         if earlier > 0 { seen.merge(CausalContext(VersionVector([Dot(actor: actor, counter: earlier)]))) }
         object.write(content, timestamp: .zero, seeing: .seen(seen), as: actor)
-        try await calls(for: key).write(object)
+        try await store(object, at: key)
     }
 
     private func write(to key: String, _ decide: (Reading) throws -> (Sibling.Content, CausalContext)) async throws {
@@ -128,8 +131,15 @@ public final class Quorum: Sendable {
             guard object.siblings.count <= Self.siblingLimit else {
                 throw RequestFailure.tooManySiblings(limit: Self.siblingLimit)
             }
-            try await calls(for: key).write(object)
+            try await store(object, at: key)
         }
+    }
+
+    private func store(_ object: Object, at key: String) async throws {
+        guard object.context.entryCount <= Self.writerLimit else {
+            throw RequestFailure.invalid("the key has had \(Self.writerLimit) writers; copy its value to another key")
+        }
+        try await calls(for: key).write(object)
     }
 
     private func calls(for key: String) throws -> ReplicaCalls {

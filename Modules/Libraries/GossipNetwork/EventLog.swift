@@ -20,12 +20,13 @@ final class EventLog: Sendable {
         /// The number of the first event that no reader has taken.
         var untaken: Int = 0
         var isFinished: Bool = false
-        var waiting: Set<AsyncStream<Never>.Continuation> = []
+        var waiting: [Int: AsyncStream<Never>.Continuation] = [:]
     }
 
     private static let limit: Int = 1024
 
     private let state: Mutex<State> = Mutex(State())
+    private let waitCount: Atomic<Int> = Atomic(0)
 
     func append(_ event: GossipObservation) {
         change { state in
@@ -44,20 +45,21 @@ final class EventLog: Sendable {
     }
 
     private func change(_ body: (inout State) -> Void) {
-        let waiting: Set<AsyncStream<Never>.Continuation> = state.withLock { state in
+        let waiting: [Int: AsyncStream<Never>.Continuation] = state.withLock { state in
             body(&state)
-            return exchange(&state.waiting, with: [])
+            return exchange(&state.waiting, with: [:])
         }
-        for reader in waiting { reader.finish() }
+        for reader in waiting.values { reader.finish() }
     }
 
     private func next(at cursor: Cursor) async -> GossipObservation? {
+        let wait: Int = waitCount.add(1, ordering: .relaxed).newValue
         while !Task.isCancelled {
             let (change, signal) = AsyncStream<Never>.makeStream()
             let (event, isFinished): (GossipObservation?, Bool) = state.withLock { state in
                 let number: Int = max(cursor.number.load(ordering: .relaxed), state.first)
                 guard number < state.first + state.events.count else {
-                    if !state.isFinished { state.waiting.insert(signal) }
+                    if !state.isFinished { state.waiting[wait] = signal }
                     return (nil, state.isFinished)
                 }
                 cursor.number.store(number + 1, ordering: .relaxed)
@@ -66,7 +68,7 @@ final class EventLog: Sendable {
             }
             if event != nil || isFinished { return event }
             for await _ in change {}
-            state.withLock { _ = $0.waiting.remove(signal) }
+            state.withLock { $0.waiting[wait] = nil }
         }
         return nil
     }

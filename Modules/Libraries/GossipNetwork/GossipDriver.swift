@@ -21,7 +21,8 @@ final class GossipDriver {
     private var obituaries: [NodeID: Scheduled<Void>] = [:]
     /// The members and seeds with which an exchange is under way.
     private var asked: Set<GossipAddress> = []
-    private var waiters: [Waiter] = []
+    private var waiters: [Int: Waiter] = [:]
+    private var waitCount: Int = 0
 
     /// Starts to join the seeds.
     init(_ machine: SWIM, on sockets: GossipSockets, seeds: SeedList, log: EventLog, forgettingAfter: Duration) {
@@ -31,7 +32,9 @@ final class GossipDriver {
         self.log = log
         patience = TimeAmount(min(forgettingAfter, .seconds(1 << 31)))
         sockets.driver.value = self
-        handle(.join(seeds: seeds.aliases))
+        // The state machine never asks this one.
+        self.seeds.note([.itself], of: machine.own.address)
+        handle(.join(seeds: seeds.addresses))
     }
 
     var isTakingPart: Bool { machine.isTakingPart }
@@ -93,22 +96,26 @@ final class GossipDriver {
         let timer: Scheduled<Void>? = timeout.map {
             loop.scheduleTask(in: TimeAmount(min($0, .seconds(1 << 31)))) { signal.finish() }
         }
-        waiters.append(Waiter(condition: condition, signal: signal))
+        waitCount += 1
+        let number: Int = waitCount
+        waiters[number] = Waiter(condition: condition, signal: signal)
         wakeWaiters()
         for await _ in end {}
         timer?.cancel()
-        waiters.removeAll { $0.signal == signal }
+        waiters[number] = nil
     }
 
     private func wakeWaiters() {
-        for waiter in waiters where waiter.condition(self) { waiter.signal.finish() }
+        for waiter in waiters.values where waiter.condition(self) { waiter.signal.finish() }
     }
 
     private func exchange(_ state: GossipState, with address: GossipAddress) {
         guard asked.insert(address).inserted else { return }
         let seed: Endpoint? = seeds.endpoint(for: address)
+        // The state machine cannot tell which members are behind a name.
+        let isName: Bool = seed != nil && seed != address.endpoint
         let known: Set<Endpoint> =
-            seed == nil ? [] : Set(machine.members.filter { $0.status == .alive }.map(\.address.endpoint))
+            isName ? Set(machine.members.filter { $0.status == .alive }.map(\.address.endpoint)) : []
         Task { [sockets, place = seeds.place] in
             let findings: [SeedList.Finding] =
                 if let seed { await sockets.ask(seed: seed, with: state, from: place, known: known) } else {

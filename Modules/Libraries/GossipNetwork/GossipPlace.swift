@@ -43,12 +43,12 @@ struct GossipPlace: Sendable {
         return address
     }
 
+    func hasIPVersion(of peer: Endpoint) -> Bool { bound.host == "::" || bound.isIPv6 == peer.isIPv6 }
+
     /// Returns why no datagram would pass between this member and a peer at an IP address. The peer would let it join
     /// over TCP, and then find it unreachable.
     func obstacle(to peer: Endpoint) -> String? {
-        if bound.host != "::", bound.host.contains(":") != peer.host.contains(":") {
-            return "this member listens on \(bound.host), which has the other IP version"
-        }
+        guard hasIPVersion(of: peer) else { return "this member listens on \(bound.host), of the other IP version" }
         guard let own = [bound, advertised].first(where: \.isLoopback), !peer.isOnThisMachine else { return nil }
         return "it is on another machine, which cannot reach this member at \(own.host); pass another `host`"
     }

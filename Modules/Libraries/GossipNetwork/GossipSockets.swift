@@ -63,8 +63,10 @@ struct GossipSockets: Sendable {
             return [.silent("\(error)")]
         }
         let own: Endpoint? = state.members.first?.member.address.endpoint
+        // Of a name such as localhost, the address of the other IP version does not matter.
+        let usable: [Endpoint] = peers.filter(place.hasIPVersion)
         return await withTaskGroup { group in
-            for peer in peers {
+            for peer in usable.isEmpty ? peers : usable {
                 group.addTask {
                     if peer == own { return SeedList.Finding.itself }
                     if known.contains(peer) { return .member }

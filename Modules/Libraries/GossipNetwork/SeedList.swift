@@ -23,6 +23,8 @@ struct SeedList: Sendable {
 
     private struct Seed {
         let endpoint: Endpoint
+        /// What the state machine knows it by. A name can be too long for that, and has an alias.
+        let address: GossipAddress
         var findings: [Finding] = [.silent("it has not answered yet")]
     }
 
@@ -40,19 +42,15 @@ struct SeedList: Sendable {
             let literal: Endpoint? = GossipPlace.canonical(endpoint.host, port: endpoint.port)
             let seed: Endpoint = literal ?? endpoint
             guard seeds.count < SWIM.seedLimit, !seeds.contains(where: { $0.endpoint == seed }) else { continue }
-            seeds.append(Seed(endpoint: seed))
-        }
-        // A list for several kinds of members may have some seeds that are not for this one.
-        let obstacles: [String] = seeds.compactMap { seed in
-            GossipPlace.canonical(seed.endpoint.host, port: 0).flatMap(place.obstacle)
-        }
-        if let first = seeds.first, obstacles.count == seeds.count {
-            throw .init(description: "the seed \(first.endpoint) cannot be used: \(obstacles[0])")
+            let known: Endpoint = literal ?? Endpoint(host: Self.aliasHost, port: seeds.count)
+            guard let address = GossipAddress(host: known.host, port: UInt16(known.port)) else {
+                preconditionFailure("the IP address \(known.host) is too long")
+            }
+            seeds.append(Seed(endpoint: seed, address: address))
         }
     }
 
-    /// What the state machine knows the seeds by. A name can be too long for it, so each has a number as its port.
-    var aliases: [GossipAddress] { seeds.indices.compactMap { GossipAddress(host: Self.aliasHost, port: UInt16($0)) } }
+    var addresses: [GossipAddress] { seeds.map(\.address) }
 
     /// Whether no further answer can change anything.
     var isSettled: Bool { !seeds.contains { $0.findings.contains(where: \.isSilent) } }
@@ -60,22 +58,16 @@ struct SeedList: Sendable {
     /// What is wrong with the seeds, or `nil` if each is this member.
     var reasons: String? {
         let reasons: [String] = seeds.compactMap { seed in
-            // Of a name such as localhost, the address of the other IP version does not matter.
-            if seed.findings.contains(.itself), !seed.findings.contains(where: \.isSilent) { return nil }
             let texts: Set<String> = Set(seed.findings.compactMap(\.reason))
             return texts.isEmpty ? nil : "\(seed.endpoint): \(texts.sorted().joined(separator: ", and "))"
         }
         return reasons.isEmpty ? nil : reasons.joined(separator: "; ")
     }
 
-    /// Returns the seed for which an address stands, or `nil` if it is a member's.
-    func endpoint(for alias: GossipAddress) -> Endpoint? { index(of: alias).map { seeds[$0].endpoint } }
+    /// Returns the seed for which an address stands, if there is one.
+    func endpoint(for address: GossipAddress) -> Endpoint? { seeds.first { $0.address == address }?.endpoint }
 
-    mutating func note(_ findings: [Finding], of alias: GossipAddress) {
-        if let index = index(of: alias) { seeds[index].findings = findings }
-    }
-
-    private func index(of alias: GossipAddress) -> Int? {
-        alias.host == Self.aliasHost && alias.port < seeds.count ? Int(alias.port) : nil
+    mutating func note(_ findings: [Finding], of address: GossipAddress) {
+        if let index = seeds.firstIndex(where: { $0.address == address }) { seeds[index].findings = findings }
     }
 }

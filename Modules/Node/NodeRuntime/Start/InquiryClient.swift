@@ -60,7 +60,7 @@ struct InquiryClient: Sendable {
                     do throws(ConnectionCloseReason) {
                         let endpoints: [Endpoint] = try await NameLookups.shared.endpoints(
                             of: seed, within: Self.timeout)
-                        return (index, Self.relevant(await ask(endpoints, sending: note)))
+                        return (index, Self.relevant(await ask(endpoints, sending: note), from: endpoints))
                     } catch {
                         return (index, [Answer(finding: .silent("\(error)"))])
                     }
@@ -72,7 +72,7 @@ struct InquiryClient: Sendable {
     }
 
     /// Leaves out what only says that a name has outdated addresses too, or some of the other IP version.
-    static func relevant(_ answers: [Answer]) -> [Answer] {
+    static func relevant(_ answers: [Answer], from endpoints: [Endpoint]) -> [Answer] {
         let hasMember: Bool = answers.contains { if case .member = $0.finding { true } else { false } }
         let kept: [Answer] = answers.filter {
             switch $0.finding {
@@ -81,7 +81,13 @@ struct InquiryClient: Sendable {
             case .itself, .member, .new: true
             }
         }
-        return kept.isEmpty ? answers.suffix(1) : kept
+        guard kept.allSatisfy({ $0.finding == .itself }) else { return kept }
+        // No other node has answered, so one of the silent ones may be the member that matters.
+        let own: Endpoint? = zip(endpoints, answers).first { $1.finding == .itself }?.0
+        let silent: Answer? = zip(endpoints, answers).reversed().first { endpoint, answer in
+            answer.finding != .itself && endpoint.isIPv6 == (own ?? endpoint).isIPv6
+        }?.1
+        return kept + (silent.map { [$0] } ?? [])
     }
 
     private func ask(_ endpoint: Endpoint, sending note: FormationNote?) async -> Answer {

@@ -27,6 +27,7 @@ struct SegmentTables: Sendable {
     private var merge: TableMerge?
     private var bytesRead: Int = 0
     private var skippedBuilds: Int = 0
+    private(set) var storedCount: Int = 0
     var isClosed: Bool = false
     /// The bytes of segments that await their build, up to which a reader builds them although it could do without.
     var optionalByteLimit: Int = 128 << 20
@@ -190,6 +191,7 @@ struct SegmentTables: Sendable {
                     return Part(stored: KeyTable(directory, at: .memory(blocks), seed: seed))
                 }
                 files?.insert(segment.number)
+                storedCount += 1
                 part.stored = KeyTable(directory, at: .file(path, engine.fileSystem), seed: seed)
             }
         }

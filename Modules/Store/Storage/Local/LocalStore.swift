@@ -1,5 +1,6 @@
 import Hashing
 import StateMachines
+import Synchronization
 
 /// A durable map from keys to bytes, in a folder. `PosixDisk` adds `LocalStore(folder:)`, and `AsyncLocalStore` for
 /// tasks.
@@ -113,10 +114,11 @@ public final class LocalStore: Sendable {
         let range: KeyRange = after.map { whole.after($0, isReversed: false) } ?? whole
         guard range.contains(range.start) else { return [] }
         while true {
+            let storedCount: Int = engine.tables.withLock { $0.storedCount }
             do throws(StorageFailure) {
                 return try entries(in: range, limit: limit)
-            } catch .busy where engine.hasRoomForTable(of: engine.batchByteLimit) {
-                // Each attempt stores some of the missing tables of keys.
+            } catch .busy where engine.tables.withLock({ $0.storedCount }) > storedCount {
+                // An attempt stores only some of the missing tables of keys.
                 continue
             }
         }
