@@ -21,6 +21,7 @@ package struct DynamoAPI: Sendable {
         var origin = origin
         origin.disks = gate.disks
         if let caller = context.caller {
+            origin.hasSecret = caller.principal == .administrator
             origin.mayWrite = { caller.may(ClientOperation(accessing: [DynamoCall.Access(table: $0, writes: true)])) }
         }
         let call: DynamoCall

@@ -27,6 +27,7 @@ final class CredentialFiles: Sendable {
         var own: OwnCertificate?
         var credentials: any NodeCredentials
         var problem: String = ""
+        var loggedExpiry: String?
     }
 
     private let paths: CredentialPaths
@@ -55,16 +56,28 @@ final class CredentialFiles: Sendable {
             logger.warning("every user of this host can read \(file.path): change its mode to 600 or 640")
         }
         if let doubt = credentials.doubt { logger.warning("\(doubt)") }
-        // The node starts, since its peers and administrators do not need this certificate.
-        if !credentials.isValidNow {
-            logger.warning("the certificate in \(own?.chain.path ?? "") has expired or is not valid yet: replace it")
-        }
+        // The node starts with an expired certificate too, since its peers and administrators do not need it.
+        _ = lockouts()
     }
 
     var credentials: any NodeCredentials { state.withLock { $0.credentials } }
 
     /// Why a file is not in use; empty if all are.
     var problem: String { state.withLock { $0.problem } }
+
+    /// Returns what locks clients out, or will soon, in a sentence each. It logs an expiry when its sentence changes.
+    func lockouts() -> [String] {
+        let (validity, problem) = state.withLock { ($0.credentials.validity, $0.problem) }
+        let expiry: String? = validity.flatMap {
+            CertificateExpiry(start: $0.start, end: $0.end, now: Int64(Date().timeIntervalSince1970))
+        }.map { "the certificate in \(paths.own?.chain ?? "") \($0): replace it; the node reads it without a restart" }
+        if state.withLock({ exchange(&$0.loggedExpiry, with: expiry) }) != expiry, let expiry {
+            logger.warning("\(expiry)")
+        }
+        let unusable: [String] =
+            problem.isEmpty ? [] : ["a changed file cannot be used, and may fail the next start: \(problem)"]
+        return (expiry.map { [$0] } ?? []) + unusable
+    }
 
     /// Reads the files again, and returns whether the secrets have changed. It blocks, and must not run twice at once.
     func reload() -> Bool {
@@ -78,7 +91,11 @@ final class CredentialFiles: Sendable {
             }
         }
         new.problem = problems.joined(separator: "; ")
-        state.withLock { [new] in $0 = new }
+        state.withLock { [new] state in
+            let logged: String? = state.loggedExpiry
+            state = new
+            state.loggedExpiry = logged
+        }
         if !problems.isEmpty, new.problem != old.problem {
             logger.error("a changed file cannot be used, and the last good one stays in use: \(new.problem)")
         }

@@ -220,6 +220,9 @@ package final class NodeGuard: Reception {
         await stopped?.runner.stop()
     }
 
+    /// Returns what locks clients out, or will soon, in a sentence each.
+    package func lockouts() -> [String] { files.lockouts() }
+
     package var readings: Readings {
         Readings(
             servesPlaintext: logins.servesPlaintext, own: description,

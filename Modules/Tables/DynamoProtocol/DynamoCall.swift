@@ -20,6 +20,8 @@ package struct DynamoCall: Sendable {
         package var offersDrafts: Bool = false
         /// Returns what the members declare now. It is only asked about a table with encryption.
         package var disks: @Sendable () -> ClusterDisks = { .undeclared }
+        /// Whether the caller has proved the cluster's secret, and so has no token with a name.
+        package var hasSecret: Bool = false
         /// Returns whether the caller's grants allow writing a table.
         package var mayWrite: @Sendable (_ table: String) -> Bool = { _ in true }
 

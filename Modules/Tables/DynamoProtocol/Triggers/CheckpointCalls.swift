@@ -5,6 +5,9 @@ import TableItems
 
 /// The operations with which triggers keep their positions. DynamoDB does not have them.
 enum CheckpointCalls {
+    /// The creator of a trigger that was made with the secret. The name of a token has no spaces.
+    private static let secretHolder: String = "of the cluster's secret"
+
     static func list(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         try translate(.listCheckpoints(table: given.tableName()), given)
     }
@@ -16,7 +19,8 @@ enum CheckpointCalls {
         }
         let name: String = try given.required("Name").text(1...255)
         let table: String = try given.tableName()
-        let caller: TriggerCaller = TriggerCaller(name: origin.caller, mayWriteTable: origin.mayWrite(table))
+        let caller: TriggerCaller = TriggerCaller(
+            name: origin.hasSecret ? secretHolder : origin.caller, mayWriteTable: origin.mayWrite(table))
         return try translate(
             .swapCheckpoint(table: table, name: name, old: value("Old"), new: value("New"), by: caller), given)
     }
@@ -33,7 +37,8 @@ enum CheckpointCalls {
                     if checkpoint.hasLapsed { json.write("HasLapsed", literal: true) }
                 }
             case .stream(.claimed(let creator)):
-                throw DynamoReply(error: "AccessDeniedException", "the token \(creator) has created this trigger")
+                let subject: String = creator == secretHolder ? "a holder" : "the token"
+                throw DynamoReply(error: "AccessDeniedException", "\(subject) \(creator) has created this trigger")
             default: throw Translation.mismatch
             }
         }

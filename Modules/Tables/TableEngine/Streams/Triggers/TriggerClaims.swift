@@ -5,7 +5,7 @@ import TableItems
 
 /// Who asks to change a checkpoint.
 package struct TriggerCaller: Equatable, Sendable {
-    /// The name of its token; empty without one.
+    /// The name of its token, or one for the secret; empty if it has not logged in.
     let name: String
     /// Such a caller could also delete the table, so it may change any of its checkpoints.
     let mayWriteTable: Bool
