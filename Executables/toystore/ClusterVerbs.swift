@@ -9,11 +9,13 @@ import StateMachines
 struct Status: Verb {
     static let configuration = CommandConfiguration(
         abstract: "Show the members, their data, and transfers.",
-        usage: "toystore status [--wide] [--check [--ignore <kind>]] [<options>]")
+        usage: "toystore status [--wide] [--check | --can-stop] [--ignore <kind>] [<options>]")
 
     @Flag(help: "Include IDs, free space, former members and the epoch, however narrow the terminal is.") var wide =
         false
     @Flag(help: "Exit with 1 unless the cluster is healthy, and say why not.") var check = false
+    @Flag(help: "Exit with 1 unless any one member can be stopped now without an outage, and say why not.")
+    var canStop: Bool = false
     @Option(
         help: ArgumentHelp(
             "A kind of problem that passes the check, such as archive; may be repeated.", valueName: "kind"))
@@ -23,7 +25,7 @@ struct Status: Verb {
 
     func validate() throws {
         let kinds = HealthProblem.Kind.allCases.map(\.rawValue)
-        guard ignore.allSatisfy({ check && kinds.contains($0) }) else {
+        guard ignore.allSatisfy({ (check || canStop) && kinds.contains($0) }) else {
             throw ValidationError("--ignore needs --check, and one of these kinds: \(kinds.joined(separator: ", ")).")
         }
     }
@@ -35,14 +37,18 @@ struct Status: Verb {
         }
         if cluster.json {
             try console.write(json: json)
-            guard check else { return }
+            guard check || canStop else { return }
         }
         let status = try NodeJSON.decode(ClusterStatus.self, from: json)
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
-        let problems = status.judgedProblems.filter { !ignore.contains($0.kind) }
-        if check, !problems.isEmpty { throw CommandFailure(.no, problems.map(\.message).joined(separator: "\n")) }
+        // These do not make a stop unsafe, and a restart may be their remedy.
+        let harmless: [HealthProblem.Kind] = check ? [] : [.archive, .trigger, .room, .access]
+        let ignored: [String] = ignore + harmless.map(\.rawValue)
+        var reasons: [String] = status.judgedProblems.filter { !ignored.contains($0.kind) }.map(\.message)
+        if canStop, reasons.isEmpty, let lack = status.lackOfSpareCopy { reasons = [lack] }
+        if check || canStop, !reasons.isEmpty { throw CommandFailure(.no, reasons.joined(separator: "\n")) }
     }
 }
 

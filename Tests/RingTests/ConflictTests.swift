@@ -81,6 +81,28 @@ import Testing
         #expect(id[1...3].allSatisfy { merged[$0]?.effectiveState == .removed })
     }
 
+    private func upgraded(_ membership: Membership) -> Membership {
+        var result = membership
+        for record in membership.records { result.amend(record.id) { $0.softwareVersion = Member.ownSoftwareVersion } }
+        return result
+    }
+
+    @Test func `removals wait while together they have most copies, once all members know that rule`() throws {
+        #expect(try both([.remove(id[1])], [.remove(id[2])], to: cluster("aaaaa")).conflicts.isEmpty)
+        let merged = try both([.remove(id[1])], [.remove(id[2])], to: upgraded(cluster("aaaaa")))
+        #expect(merged.conflicts == id[1...2].map { .removalHeldBack($0) })
+        #expect(try apply([.remove(id[1])], to: merged).conflicts.isEmpty)
+        var restored = merged
+        for member in id[3...4] { restored.amend(member) { $0.holdings = .all(of: 64) } }
+        #expect(restored.conflicts.isEmpty)
+    }
+
+    @Test func `an operator who has seen the loss of most copies is obeyed`() throws {
+        let start = upgraded(cluster("aaaaa"))
+        #expect(try apply([.remove(id[1]), .remove(id[2])], to: start).conflicts.isEmpty)
+        #expect(try apply([.remove(id[2])], to: apply([.remove(id[1])], to: start)).conflicts.isEmpty)
+    }
+
     @Test func `an operator can insist on removals that are held back`() throws {
         var merged = try both([.remove(id[1]), .remove(id[2])], [.remove(id[3])], to: cluster("aaaaaa"))
         merged = try apply([.remove(id[1]), .remove(id[2])], to: merged)

@@ -32,7 +32,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Members that were removed from {{ $labels.job }} go on as a cluster of their own."
+          summary: "The nodes of {{ $labels.job }} have become two clusters."
           description: "Send all clients to one side. toystore status --check says how to go on."
       # Whatever keeps toystore status --check failing. Partitions may move for hours.
       - alert: ToystoreClusterIsUnhealthy

@@ -17,6 +17,14 @@ public import StateMachines
 /// The peer that has been due for the longest time comes first. A comparison covers the partitions that both nodes own
 /// and hold. Transfers take care of the others.
 public struct ReplicaRepair: TransferMachine, Sendable {
+    /// How far a peer has been compared since it was away, or since this node's start.
+    enum Absence: Equatable, Sendable {
+        case compared
+        case open
+        /// A comparison that begins at this time or later ends it.
+        case comparing(since: Instant)
+    }
+
     struct Peer: Sendable {
         let node: NodeID
         /// When the next comparison should begin. It is in the distant future during one, unless another was requested.
@@ -29,6 +37,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         var divergence = Divergence()
         /// The number of comparisons that have failed since the last complete one.
         var failures = 0
+        var absence: Absence = .compared
     }
 
     /// The number of failures in a row after which the last result no longer counts, and no operator waits any longer.
@@ -45,7 +54,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
     /// The other members, sorted by ID.
     private(set) var peers: [Peer] = []
     /// Whether an operator has paused the repairs.
-    private(set) var isPaused = false
+    package private(set) var isPaused = false
     private(set) var repairedCount = 0
 
     /// The next timeout, step or comparison.
@@ -90,8 +99,21 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         proceed(at: now, into: &effects)
     }
 
+    /// The peers with common partitions that have been away, and were not compared since. O(partitions) for each.
+    package var uncompared: [NodeID] {
+        peers.filter { $0.absence != .compared && view?.partitions(sharedWith: $0.node).isEmpty == false }.map(\.node)
+    }
+
+    /// Makes the comparisons with peers due that have returned, and are ready for one.
+    package mutating func compareWithReturnedPeers(at now: Instant, where isReady: (NodeID) -> Bool) {
+        for index in peers.indices where peers[index].absence == .open && peers[index].isReachable {
+            guard isReady(peers[index].node) else { continue }
+            (peers[index].absence, peers[index].due, nextDeadline) = (.comparing(since: now), now, now)
+        }
+    }
+
     private mutating func change(to view: TransferView, at now: Instant) {
-        self.view = view
+        let isFirst: Bool = exchange(&self.view, with: view) == nil
         var known = peers[...]
         peers = view.members.filter { $0 != view.own }.map { node in
             known = known.drop { $0.node < node }
@@ -103,6 +125,9 @@ public struct ReplicaRepair: TransferMachine, Sendable {
                 peer.due = max(peer.due, now.advanced(by: retryDelay))
             }
             peer.isReachable = isReachable
+            if isFirst || !isReachable, configuration.period != nil, view.supports(.antiEntropy, at: node) {
+                peer.absence = .open
+            }
             return peer
         }
         for (index, comparison) in comparisons.enumerated() {
@@ -188,7 +213,13 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         guard let index = peers.firstIndex(where: { $0.node == comparison.peer }) else { return }
         guard isComplete else {
             if PlantedBug.failedComparisonIsNotRepeated.isPlanted { return }
-            peers[index].due = now.advanced(by: retryDelay)
+            // After a start, the two nodes have different views for a moment, and an operator may be waiting.
+            var delay: Duration = retryDelay
+            if case .comparing(let since) = peers[index].absence {
+                delay = min(max(.nanoseconds(since.nanoseconds(to: now)), .milliseconds(20)), delay)
+            }
+            peers[index].due = now.advanced(by: delay)
+            guard delay == retryDelay else { return }
             peers[index].failures += 1
             if peers[index].failures >= Self.failureLimit {
                 (peers[index].comparedAt, peers[index].isRequested) = (nil, false)
@@ -197,6 +228,9 @@ public struct ReplicaRepair: TransferMachine, Sendable {
                 effects.emit(.observe(.notCompared(with: comparison.peer)))
             }
             return
+        }
+        if case .comparing(let since) = peers[index].absence, since <= comparison.began {
+            peers[index].absence = .compared
         }
         peers[index].failures = 0
         peers[index].comparedAt = comparison.began

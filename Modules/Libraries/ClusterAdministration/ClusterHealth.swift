@@ -16,7 +16,7 @@ package enum ClusterHealth {
         var all = members.flatMap(reports(of:))
         if let down = status.silentMembers {
             // The other members would repeat it.
-            all.removeAll { $0.kind == HealthProblem.Kind.unreachable.rawValue }
+            all.removeAll { [.unreachable, .behind].contains(HealthProblem.Kind(rawValue: $0.kind)) }
             all.append(HealthProblem(.unreachable, down))
         } else if expectsAnswers, let late = status.absentMembers {
             all.append(HealthProblem(.unreachable, late))
@@ -43,7 +43,8 @@ package enum ClusterHealth {
         guard member.heldBack != true else {
             return HealthProblem(.stuck, "the departure of \(member.name) is held back, and toystore status says why")
         }
-        guard !member.isSettled else { return nil }
+        // A member that is down is reported as that.
+        guard !member.isSettled, member.reachable else { return nil }
         let work =
             switch member.state {
             case "joining", "leaving": "is \(member.state)"
@@ -111,10 +112,17 @@ extension ClusterStatus {
         Wording.unreachable(members.filter { $0.isPresent && !$0.reachable }.map(\.name))
     }
 
-    /// Why a member does not take its part in all requests yet, although it has its partitions; `nil` if all do.
+    /// Why a member does not take its part in all requests yet, or lacks writes of its partitions; `nil` if all do.
     package var unreadyMember: String? {
-        let kinds: [String] = [HealthProblem.Kind.unready, .catchup].map(\.rawValue)
-        return members.lazy.flatMap { $0.problems ?? [] }.first { kinds.contains($0.kind) }?.message
+        members.lazy.flatMap { $0.problems ?? [] }.first(where: \.isAwaited)?.message
+    }
+
+    /// Why the stop of any member would be an outage, although the cluster is healthy; `nil` if it would not.
+    package var lackOfSpareCopy: String? {
+        let copies: Int = min(replicas, members.count { $0.state == "up" })
+        guard copies < 3 else { return nil }
+        return "each key has \(Wording.count(copies, "copy", "copies")), so requests that need a majority fail while a "
+            + "member is stopped: \(replicas < 3 ? "" : "add members, or ")plan for an outage"
     }
 
     /// The admitted members that cannot be reached, or else those that have not answered; `nil` if there are none.

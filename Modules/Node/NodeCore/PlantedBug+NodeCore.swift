@@ -133,6 +133,12 @@ extension PlantedBug {
     package static var deadPageLeavesTombstone: PlantedBug { PlantedBug() }
     /// A key expires early although one of its values has no expiry.
     package static var lastingSiblingExpiresEarly: PlantedBug { PlantedBug() }
+    /// An empty node with `--replace` removes its predecessor while another holder is down (release 0.7).
+    package static var replacementGivesUpQuorum: PlantedBug { PlantedBug() }
+    /// A member does not report that it has hints for one that has returned (release 0.7).
+    package static var waitIgnoresHints: PlantedBug { PlantedBug() }
+    /// A member that has returned counts as complete before its copies were compared.
+    package static var waitIgnoresComparison: PlantedBug { PlantedBug() }
     /// A key with a register expires early.
     package static var registerExpiresEarly: PlantedBug { PlantedBug() }
     /// A key expires early although another replica has a register for it.

@@ -90,6 +90,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let farMembers: Self = Self(rawValue: 1 << 36)
     /// Takes any object that a store can hold from a restore or a follower, whatever the limits of its clients are.
     package static let largeRestores: Self = Self(rawValue: 1 << 37)
+    /// Holds back concurrent removals that together give up most copies of a partition.
+    package static let guardedQuorums: Self = Self(rawValue: 1 << 38)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -102,7 +104,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .farMembers, .largeRestores,
+        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums,
     ]
 }
 

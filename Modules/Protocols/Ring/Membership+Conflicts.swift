@@ -5,8 +5,8 @@ public import StateMachines
 public enum MembershipConflict: Hashable, Sendable {
     /// The member stays, because too few members or zones would remain. It leaves once there are enough.
     case leaveHeldBack(NodeID)
-    /// The member is leaving instead of removed, because only members that should be removed hold some partitions. It
-    /// is removed once another member holds each of them.
+    /// The member is leaving instead of removed, because most holders of some partitions should be removed. It is
+    /// removed once enough other members hold each of them.
     case removalHeldBack(NodeID)
     /// The member was to take the place of another, which a third one has taken. It has a share of its own instead.
     case seatTaken(NodeID, wanted: NodeID, by: NodeID)
@@ -31,6 +31,7 @@ extension Membership {
     static func heldBack(among records: [Member]) -> [Int] {
         let guarded = records.indices.filter { records[$0].directive.safeguard.value != .unconditional }
         return neededOwners(of: guarded, among: records) + lastHolders(of: guarded, among: records)
+            + quorumHolders(of: guarded, among: records)
     }
 
     /// Returns as few leaving members as are needed to keep the copies and zones.
@@ -70,5 +71,28 @@ extension Membership {
             held.formUnion(record.holdings)
         }
         return removed.filter { !records[$0].holdings.subtracting(held).isEmpty }
+    }
+
+    /// Returns the members that should be removed, but together are most holders of a partition, so that they may have
+    /// an acknowledged write that no other has. O(partitions × members) if several removals guard against that.
+    private static func quorumHolders(of guarded: [Int], among records: [Member]) -> [Int] {
+        if PlantedBug.concurrentRemovalsLoseQuorum.isPlanted { return [] }
+        let removed: [Int] = guarded.filter {
+            records[$0].directive.kind == .remove && records[$0].directive.safeguard.value.holders != nil
+        }
+        guard removed.count > 1 else { return [] }
+        let remaining: [Member] = records.filter { $0.directive.kind != .remove }
+        guard Capabilities.guardedQuorums.refusal(by: remaining) == nil else { return [] }
+        let count: Int = records[removed[0]].holdings.capacity
+        let (staying, going) = (
+            Holders(remaining, partitions: count), Holders(removed.map { records[$0] }, partitions: count)
+        )
+        return removed.filter { index in
+            let needed: Int = records[index].directive.safeguard.value.holders ?? 0
+            return records[index].holdings.capacity == count
+                && records[index].holdings.contains { (partition: PartitionID) -> Bool in
+                    staying[Int(partition.index)].count < min(needed, going[Int(partition.index)].count)
+                }
+        }
     }
 }

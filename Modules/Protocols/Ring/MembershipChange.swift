@@ -81,7 +81,12 @@ extension Membership {
 
     /// Removes a member that is in the ring, even if it has the last copies of some partitions.
     package mutating func removeUnconditionally(_ id: NodeID) {
-        if apply(.remove(id)) { direct(id) { $0.with(.unconditional) } }
+        if apply(.remove(id)) { insist(onRemovalOf: id) }
+    }
+
+    /// Lets a removal take effect whatever other changes are made at the same time.
+    package mutating func insist(onRemovalOf id: NodeID) {
+        direct(id) { $0.kind == .remove ? $0.with(.unconditional) : nil }
     }
 
     /// Returns why a change cannot be applied, or `nil` if it can. O(members).

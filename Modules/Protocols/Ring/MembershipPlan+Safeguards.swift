@@ -17,17 +17,21 @@ extension MembershipPlan {
     /// - Parameters:
     ///   - before: The member's record before the plan.
     ///   - remaining: What remains after the plan.
+    ///   - holders: The holders that each partition has to keep; `nil` if the plan itself leaves fewer.
     ///   - losesLastCopy: Whether the operator has to accept that.
     ///   - isRestored: Whether every owner held its partitions before the plan.
     static func safeguard(
-        of member: Member, before: Member, remaining: Safeguard, losesLastCopy: Bool, isRestored: Bool
+        of member: Member, before: Member, remaining: Safeguard, holders: Int?, losesLastCopy: Bool, isRestored: Bool
     ) -> Safeguard {
         guard member.directive.kind == .remove else { return member.state == .left ? .unconditional : remaining }
         if losesLastCopy { return .unconditional }
-        guard before.directive.kind == .remove else { return remaining }
+        let guarded: Safeguard =
+            holders.map { Safeguard(members: min(UInt8($0), remaining.members), zones: 0) } ?? remaining
+        guard before.directive.kind == .remove else { return guarded }
         // The operator insists on a removal that was held back. Or the member's copies were restored, so that they are
         // outdated, and nobody should ever wait for them.
-        return before.isHeldBack || isRestored ? .unconditional : before.directive.safeguard.value
+        if before.isHeldBack || isRestored { return .unconditional }
+        return before.directive.safeguard.value.holders == nil ? before.directive.safeguard.value : guarded
     }
 
     /// Notes in the record of each replacement whose place it should take, and ends the reports of earlier replacements

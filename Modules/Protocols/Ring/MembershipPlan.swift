@@ -53,6 +53,9 @@ public struct MembershipPlan: Hashable, Sendable {
     /// The number of partitions of which a quorum of the copies is removed, with those removed earlier and not restored
     /// yet. The remaining copies may lack acknowledged writes.
     public let partitionsLosingQuorum: Int
+    /// The same, if the members that cannot be reached have lost their copies too. Only an operator may apply a plan
+    /// with such partitions.
+    package let partitionsAtRisk: Int
     /// The membership after the changes. To apply the plan, merge it.
     public let result: Membership
 
@@ -103,12 +106,15 @@ public struct MembershipPlan: Hashable, Sendable {
             return replicas.indices.count { replicas.holds(at: $0) && reachable[Int(replicas[$0])] }
         }
         let risks = Self.risks(from: before, to: after, copies: copies)
+        let losingQuorum: Int = Self.countLosingQuorum(from: before, to: after) { after.replicas(of: $0).holderCount }
 
         if membership.oldMember() == nil {
             let isRestored = before.missingCounts.allSatisfy { $0 == 0 }
+            let owners: Int = Int(Safeguard(keeping: before).members)
+            let holders: Int? = losingQuorum == 0 ? owners - owners / 2 : nil
             for member in departures {
                 let safeguard = Self.safeguard(
-                    of: member, before: membership[member.id] ?? member, remaining: remaining,
+                    of: member, before: membership[member.id] ?? member, remaining: remaining, holders: holders,
                     losesLastCopy: risks[.lastCopy] != nil, isRestored: isRestored)
                 changed.direct(member.id) { $0.with(safeguard) }
             }
@@ -120,12 +126,22 @@ public struct MembershipPlan: Hashable, Sendable {
         token = PlanToken(changes: changes, basis: Self.basis(of: membership), balancesTables: chooser != nil)
         moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0
-        partitionsLosingQuorum = after.partitions.count { partition in
-            let (had, left) = (before.replicas(of: partition), after.replicas(of: partition).holderCount)
-            return left < had.holderCount && max(had.holderCount, had.ownerCount) - left > had.ownerCount / 2
-        }
+        partitionsLosingQuorum = losingQuorum
+        partitionsAtRisk = Self.countLosingQuorum(from: before, to: after) { copies[Int($0.index)] }
         self.risks = risks
         result = changed
+    }
+
+    /// Counts the partitions that lose a holder, and of which a quorum may have a write that all `copies` lack.
+    /// If there are fewer holders than owners, the missing ones may have been removed with such a write.
+    private static func countLosingQuorum(from before: HashRing, to after: HashRing, copies: (PartitionID) -> Int)
+        -> Int
+    {
+        after.partitions.count { partition in
+            let had: ReplicaSet = before.replicas(of: partition)
+            return after.replicas(of: partition).holderCount < had.holderCount
+                && max(had.holderCount, had.ownerCount) - copies(partition) > had.ownerCount / 2
+        }
     }
 
     /// Returns what a change of the ring breaks. `copies` has the number of reachable holders of each partition.

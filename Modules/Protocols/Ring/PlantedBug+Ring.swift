@@ -18,6 +18,8 @@ extension PlantedBug {
     package static var concurrentLeavesAllApply: PlantedBug { PlantedBug() }
     /// Members are removed on both sides of a network partition, although they have all copies of some keys.
     package static var concurrentRemovalsLoseLastCopy: PlantedBug { PlantedBug() }
+    /// Members are removed at the same time, although they have most copies of some keys.
+    package static var concurrentRemovalsLoseQuorum: PlantedBug { PlantedBug() }
     /// A dropped record of a former member is merged again from a node that still has it (memberlist#312).
     package static var forgottenMemberReturns: PlantedBug { PlantedBug() }
     /// The record of a former member is dropped, although the seat of its replacement depends on it.

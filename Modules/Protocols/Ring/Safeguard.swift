@@ -11,6 +11,10 @@ struct Safeguard: Hashable, Sendable {
     /// The departure takes effect whatever remains.
     static let unconditional = Safeguard(members: 0, zones: 0)
 
+    /// The holders of each partition that a removal has to leave, if it outnumbers them together with other removals.
+    /// Such a safeguard has this number as its `members`, and no zones. Release 0.7 keeps one holder for it.
+    var holders: Int? { members > 0 && zones == 0 ? Int(members) : nil }
+
     /// The position in the order of safeguards. Less than 2^10.
     var rank: UInt64 { UInt64(members) << 5 | UInt64(zones) }
 }

@@ -306,6 +306,8 @@ public final class Simulation {
             ),
             ("races", injector.options.kinds.isEmpty || isDrawn && seed % 3 == 1, { Races.drill(after: self.options) }),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
+            ("empty volumes", isDrawn, { EmptyVolumeDrill(seed: seed).run() }),
+            ("a returning member", isDrawn, { ReturnDrill(seed: seed).run() }),
             ("a sick member", options.hasGroups, { SickMemberDrill(seed: seed).run() }),
             ("groups", groups != nil, { GroupDrill(seed: seed).run() }),
             ("a long absence", groups != nil, { AbsenceDrill(seed: seed).run() }),

@@ -41,6 +41,7 @@ extension HintDelivery {
         self.view = view
         for index in recipients.indices {
             let recipient = recipients[index].id
+            if !view.isReachable(recipient) { recipients[index].backlog = .waiting }
             if view.isReachable(recipient), before?.isReachable(recipient) == false {
                 recipients[index].resetBackoff(at: now)
             } else if case .sending = recipients[index].phase, !view.isReachable(recipient) {
@@ -175,6 +176,7 @@ extension HintDelivery {
         recipients[index].phase = .idle
         recipients[index].inFlight = []
         recipients[index].interruptPass()
+        recipients[index].backlog = .waiting
         backOff(index, at: now)
     }
 

@@ -42,6 +42,9 @@ public struct HintDelivery: TransferMachine, Sendable {
     /// The nodes with pending hints or dirty partitions, as far as this state machine knows.
     public var pending: [NodeID] { recipients.map(\.id) }
 
+    /// The nodes that still lack writes from a time when they were away, or did not take their hints.
+    package var behind: [NodeID] { recipients.filter(\.isBehind).map(\.id) }
+
     /// The nodes that are being served.
     public var delivering: [NodeID] { recipients.filter(\.isActive).map(\.id) }
 
@@ -60,16 +63,19 @@ public struct HintDelivery: TransferMachine, Sendable {
         case .returned(let node):
             if let index = recipients.firstIndex(where: { $0.id == node }) {
                 recipients[index].resetBackoff(at: now)
+                recipients[index].backlog = .waiting
             }
         case .inventory(let inventory):
             for recipient in inventory.hintRecipients {
                 recipients[index(of: recipient)].addHints()
+                recipients[index(of: recipient)].backlog = .waiting
             }
             for dirtyPartition in inventory.dirtyPartitions {
                 add(dirtyPartition)
             }
         case .hintAdded(let recipient):
             recipients[index(of: recipient)].addHints()
+            if view?.isReachable(recipient) != true { recipients[index(of: recipient)].backlog = .waiting }
         case .partitionDirtied(let dirtyPartition):
             add(dirtyPartition)
         case .answered, .failed, .stored:

@@ -54,7 +54,16 @@ struct HintRecipient: Sendable {
         case later
     }
 
+    /// Whether the hints are more than the few that a lost message leaves now and then.
+    enum Backlog {
+        case none
+        /// Yes, until a pass has begun and ended. Later hints do not count, so it ends under a steady load too.
+        case waiting
+        case inPass
+    }
+
     let id: NodeID
+    var backlog: Backlog = .none
     var phase = Phase.idle
     private(set) var pass = Pass.none
     private(set) var nextPass = NextPass.none
@@ -83,6 +92,8 @@ struct HintRecipient: Sendable {
 
     /// Whether the store may have hints.
     var hasHints: Bool { pass != .none || nextPass != .none }
+
+    var isBehind: Bool { backlog != .none && hasHints || !dirtyPartitions.isEmpty }
 
     var hasWork: Bool { hasHints || !dirtyPartitions.isEmpty }
 
@@ -114,6 +125,7 @@ struct HintRecipient: Sendable {
         case .none:
             first = 0
             nextPass = .none
+            if backlog == .waiting { backlog = .inPass }
         case .running(let token), .interrupted(let token):
             first = token
         }
@@ -125,9 +137,11 @@ struct HintRecipient: Sendable {
     mutating func endListing() -> Bool {
         if let nextListing {
             pass = .running(from: nextListing)
+            if backlog == .none { backlog = .inPass }
             return false
         }
         pass = .none
+        if backlog == .inPass { backlog = .none }
         guard nextPass == .later else { return false }
         nextPass = .now
         return true

@@ -25,6 +25,7 @@ final class ClusterState {
     var exchanges = ExchangeTable()
     var spreading: ChangeSpreading = ChangeSpreading()
     var splitWatch = SplitWatch()
+    var foreignClaim: ForeignClaim = ForeignClaim()
     var voters: VoterWatch = VoterWatch()
     private var generator: SeededGenerator
 
@@ -66,7 +67,7 @@ final class ClusterState {
     var nextDeadline: Instant? {
         gossip.nextDeadline.orEarlier(durable.nextDeadline).orEarlier(startup.nextDeadline)
             .orEarlier(reachability.nextDeadline).orEarlier(splitWatch.nextDeadline).orEarlier(voters.nextDeadline)
-            .orEarlier(spreading.nextDeadline)
+            .orEarlier(spreading.nextDeadline).orEarlier(foreignClaim.nextDeadline)
     }
 
     /// Returns the sorted names of those of some nodes whose records are known.

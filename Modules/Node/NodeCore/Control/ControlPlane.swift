@@ -205,6 +205,15 @@ public final class ControlPlane: StateMachine {
         settle(at: now, into: &effects)
     }
 
+    /// Handles the membership of a node that has probed this node's address for the member `target`.
+    package func noteCall(
+        of target: NodeID, in exchange: MembershipExchange, at now: Instant, into effects: inout Effects<ControlEffect>
+    ) {
+        guard exchange.configuration != cluster.configuration.ring, !exchange.membership.records.isEmpty else { return }
+        cluster.foreignClaim.note(exchange.membership[target], at: now)
+        settle(at: now, into: &effects)
+    }
+
     /// What makes room in the store; `nil` unless the node expires values early.
     package var earlyExpiry: HostedExpiry? { background.earlyExpiry }
 
@@ -218,6 +227,7 @@ public final class ControlPlane: StateMachine {
     /// Handles the deadlines of all state machines here.
     public func expire(at now: Instant, into effects: inout Effects<ControlEffect>) {
         sickness.expire(at: now, into: &effects)
+        cluster.foreignClaim.expire(at: now)
         sync.expire(at: now, into: &effects)
         liveness.expire(at: now, into: &effects)
         eviction.expire(at: now, into: &effects)
@@ -245,6 +255,7 @@ public final class ControlPlane: StateMachine {
         finishJoinIfComplete(into: &effects)
         acceptWritesIfSafe(into: &effects)
         if !cluster.startup.hasCaughtUp, background.machines.catchUp.expected.isEmpty { cluster.startup.caughtUp() }
+        background.machines.compareWithReturnedMembers(at: now)
         advanceDeparture(into: &effects)
         nextDeadline = cluster.nextDeadline.orEarlier(background.machines.nextDeadline).orEarlier(rollback.nextDeadline)
             .orEarlier(eviction.watch.nextDeadline).orEarlier(pauseEnd).orEarlier(listing.nextDeadline)

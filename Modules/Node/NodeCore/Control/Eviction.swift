@@ -65,7 +65,7 @@ final class Eviction {
     private func reason(againstRemoving members: [NodeID]) -> EvictionObstacle.Reason? {
         do throws(MembershipPlan.Failure) {
             let plan = try cluster.plan(members.map { .remove($0) }, for: cluster.membership)
-            return .init(against: plan, in: cluster.view)
+            return .init(against: plan)
         } catch {
             return error == .wrongCount ? .tooMany : .fewerCopies
         }

@@ -1,5 +1,4 @@
 import PlantedBugs
-import ReplicaHandoff
 import Ring
 
 /// Why members that have been absent for too long are not removed, so that an operator has to decide.
@@ -24,8 +23,8 @@ public struct EvictionObstacle: Hashable, Sendable {
 
 extension EvictionObstacle.Reason {
     /// Returns what speaks against a plan that no operator has seen, or `nil` if it is safe.
-    init?(against plan: MembershipPlan, in view: ClusterView) {
-        if !view.ring.partitions.allSatisfy({ Self.reachesEveryQuorum(of: $0, in: view) }) {
+    init?(against plan: MembershipPlan) {
+        if PlantedBug.evictionLeavesOneCopy.isPlanted ? plan.risks[.lastCopy] != nil : plan.partitionsAtRisk > 0 {
             self = .acknowledgedWrites
         } else if plan.risks[.fewerCopies] != nil {
             self = .fewerCopies
@@ -34,15 +33,6 @@ extension EvictionObstacle.Reason {
         } else {
             return nil
         }
-    }
-
-    /// Whether each quorum that may have acknowledged a write has a holder that can be reached. If there are fewer
-    /// holders than owners, the missing ones may have been removed, and count as unreachable.
-    private static func reachesEveryQuorum(of partition: PartitionID, in view: ClusterView) -> Bool {
-        let replicas = view.ring.replicas(of: partition)
-        let reached = replicas.indices.count { replicas.holds(at: $0) && view.isReachable(replicas[$0]) }
-        if PlantedBug.evictionLeavesOneCopy.isPlanted { return reached > 0 }
-        return reached >= InboundTransfer.requiredCopies(owners: replicas.ownerCount, holders: replicas.holderCount)
     }
 }
 

@@ -183,5 +183,5 @@ final class Liveness {
 
 extension ControlConfiguration {
     /// What marks the datagrams of this cluster.
-    var clusterTag: ClusterTag { ClusterTag(name: cluster, clusterID: ring.clusterID) }
+    package var clusterTag: ClusterTag { ClusterTag(name: cluster, clusterID: ring.clusterID) }
 }

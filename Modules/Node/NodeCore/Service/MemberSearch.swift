@@ -14,22 +14,27 @@ public struct MembershipRequestFailure: Error, Hashable, Sendable {
     }
 }
 
+extension Member {
+    /// Returns whether a text is its name, or at least four digits with which its ID begins.
+    func isNamed(_ text: String) -> Bool {
+        name == text || text.utf8.count >= 4 && "\(id)".hasPrefix(text.lowercased())
+    }
+}
+
 extension Membership {
     /// Whether a member with this name or ID, or whose ID begins with these digits, has left.
     func hasLeft(_ text: String) -> Bool {
-        records.contains { record in
-            record.effectiveState == .left
-                && (record.name == text || text.utf8.count >= 4 && "\(record.id)".hasPrefix(text.lowercased()))
-        }
+        records.contains { $0.effectiveState == .left && $0.isNamed(text) }
     }
 
     /// Returns the member in the ring with this name or ID, or whose ID begins with these digits, at least four. If
-    /// several have the name, returns the preferred one.
+    /// several have the name, returns the preferred one, and never `other`.
     func member(
-        named text: String, preferring isPreferred: (Member) -> Bool
+        named text: String, besides other: NodeID? = nil, preferring isPreferred: (Member) -> Bool
     ) throws(MembershipRequestFailure) -> Member {
         let present = records.filter { $0.effectiveState.isInRing }
         var found = present.filter { $0.name == text }
+        if found.count > 1 { found.removeAll { $0.id == other } }
         if found.count > 1, found.count(where: isPreferred) == 1 {
             found.removeAll { !isPreferred($0) }
         }

@@ -23,7 +23,7 @@ extension Membership {
                 ?? "the release of \(name(of: id)) is changing: try again"
         case .leaving: return "\(member) is leaving, so its weight and zone do not matter"
         case .beingRemoved:
-            return "\(member) is removed as soon as others have its last copies, which cannot be changed"
+            return "\(member) is removed as soon as others have its copies, which cannot be changed"
         case .notWaiting: return "\(member) does not wait to be admitted"
         }
     }
@@ -35,8 +35,8 @@ extension Membership {
             "the departure of \(name(of: id)) is held back: with changes that were made at the same time, too few "
                 + "members or zones would remain; add a member, or run toystore leave \(name(of: id)) --cancel"
         case .removalHeldBack(let id):
-            "the removal of \(name(of: id)) is held back: with changes that were made at the same time, the last "
-                + "copies of some partitions would be lost; keep it running until others have them, or, if its disk is "
+            "the removal of \(name(of: id)) is held back: with changes that were made at the same time, most "
+                + "copies of some partitions would be lost; have it run until others have them, or, if its disk is "
                 + "gone, repeat toystore remove \(name(of: id))"
         case .seatTaken(let id, let wanted, let winner):
             "\(name(of: id)) was to replace \(name(of: wanted)), but \(name(of: winner)) has; it has a share of its own "

@@ -43,7 +43,7 @@ extension RequestedChange {
             return .remove(member.id)
         case .replace(let text, let replacement):
             let new = try membership.member(named: replacement, preferring: isReachable)
-            let old = try membership.member(named: text) { $0.id != new.id && !isReachable($0) }
+            let old = try membership.member(named: text, besides: new.id) { !isReachable($0) }
             guard old.id != new.id else {
                 let others = membership.records.filter { $0.id != new.id && $0.effectiveState.isInRing }
                 throw MembershipRequestFailure(

@@ -70,6 +70,7 @@ struct NodeCondition {
     }
 
     var ailment: String? {
+        if let claim = cluster.foreignClaim.explanation { return "this node \(claim)" }
         guard !cluster.view.sick.hasSlowDisk(cluster.own) else {
             return "the disk of this node hangs, or is far slower than those of the other members: "
                 + "check it and the system log"

@@ -19,7 +19,10 @@ struct NodeProblems {
     ) -> [HealthProblem] {
         guard let record = cluster.ownRecord else { return [] }
         let name = record.name
-        var problems = [split, quorum(at: name), departure(of: name, reader)]
+        var problems = [
+            split, cluster.foreignClaim.explanation.map { HealthProblem(.split, "\(name) \($0)") }, quorum(at: name),
+            departure(of: name, reader),
+        ]
         if reader.quarantinedCount > 0 {
             problems.append(.quarantine(of: reader.quarantinedCount, at: name, address: "\(record.endpoint)"))
         }
@@ -27,7 +30,7 @@ struct NodeProblems {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
                 service(of: name, acceptsWrites: acceptsWrites), catchUp, abstention(of: name), clock,
-                reaping(at: name, reader),
+                reaping(at: name, reader), missedWrites(at: name), pausedRepairs(at: name),
             ]
         }
         return problems.compactMap(\.self)
@@ -49,6 +52,20 @@ struct NodeProblems {
             .catchup,
             "\(name) is fetching what it may have missed, and does not vote in atomic operations yet: "
                 + "run toystore wait before you stop another member")
+    }
+
+    private func missedWrites(at name: String) -> HealthProblem? {
+        let behind: [NodeID] = machines.membersBehind.filter { cluster.view.ring.index(of: $0) != nil }
+        guard !behind.isEmpty else { return nil }
+        return HealthProblem(
+            .behind,
+            "\(name) may have writes that \(names(of: behind)) missed: run toystore wait before you stop another member"
+        )
+    }
+
+    private func pausedRepairs(at name: String) -> HealthProblem? {
+        guard machines.repair.isPaused else { return nil }
+        return HealthProblem(.repair, "repairs are paused at \(name), so copies can differ: toystore repair --resume")
     }
 
     var clock: HealthProblem? {

@@ -26,6 +26,8 @@ public struct StoreMaintenance {
     /// The number of operations since the last step of a checkpoint, or `nil` if none is being written.
     private var operationsSinceCheckpointStep: Int?
     private var syncsAt: Instant
+    /// The failure of compaction that was reported last, until it frees space again.
+    private var compactionFailure: StorageFailure?
     /// The reason why the store rejects writes, or `nil` if it accepts them.
     public private(set) var failing: StorageFailure?
 
@@ -168,11 +170,14 @@ public struct StoreMaintenance {
         do throws(StorageFailure) {
             let progress = try engine.compactStep(budget: byteCount, endedBy: endedBy)
             policy.copied(progress.bytesCopied)
+            if progress.bytesFreed > 0 { compactionFailure = nil }
             if progress.bytesCopied > 0 || progress.bytesFreed > 0 { observations.emit(.compacted(progress)) }
             return progress
         } catch {
             // If writes fail too, their failure has been reported.
-            if failing == nil { observations.emit(.notCompacted(error)) }
+            if failing == nil, exchange(&compactionFailure, with: error) != error {
+                observations.emit(.notCompacted(error))
+            }
             return CompactionProgress()
         }
     }

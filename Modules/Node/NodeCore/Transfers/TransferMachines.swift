@@ -1,5 +1,6 @@
 import AntiEntropy
 import Causality
+import PlantedBugs
 import Reaping
 import ReplicaHandoff
 import Ring
@@ -78,6 +79,17 @@ final class TransferMachines {
         Standing(
             doubted: catchUp.doubted.isEmpty ? nil : catchUp.doubted, forgettings: forgettings,
             waitsForEveryHolder: catchUp.patience == nil)
+    }
+
+    /// The members that have been away, and may still lack writes that this node has.
+    var membersBehind: [NodeID] {
+        let hinted: [NodeID] = PlantedBug.waitIgnoresHints.isPlanted ? [] : hints.behind
+        return Set(hinted + (PlantedBug.waitIgnoresComparison.isPlanted ? [] : repair.uncompared)).sorted()
+    }
+
+    /// Has the copies of returned members compared once they have their hints, which need no search.
+    func compareWithReturnedMembers(at now: Instant) {
+        repair.compareWithReturnedPeers(at: now) { !hints.behind.contains($0) }
     }
 
     /// Begins to catch up again, unless that has begun since the store's count was reached. Returns the effects.

@@ -171,6 +171,11 @@ public final class SingleThreadedNode: StateMachine {
     /// Returns whether the node is ready for requests, as a load balancer would be told.
     package var readiness: Readiness { control.readiness(acceptsWrites: acceptsWrites, failure: store.failing) }
 
+    /// What the node reports about itself to `toystore status`.
+    package var problems: [HealthProblem] {
+        control.problems(of: store.reader, acceptsWrites: acceptsWrites, failure: store.failing)
+    }
+
     /// The statistics of the storage engine.
     public var storageStatistics: StorageStatistics { engine.statistics }
 

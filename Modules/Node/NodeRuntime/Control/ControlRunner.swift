@@ -64,8 +64,8 @@ final class ControlRunner: @unchecked Sendable {
     var acceptsWrites = false
     /// What the `ArchiveWatch` has last found.
     var archiveProblems: [HealthProblem] = []
-    /// What the `NextStartWatch` and the `RoomWatch` have last found.
-    var diskProblems: [HealthProblem] = []
+    /// What the watches of the disk and of the credentials have last found.
+    var hostProblems: [HealthProblem] = []
     var freeBytes: Int?
     var sharedSettings: [String: UInt64] = [:]
 
@@ -116,6 +116,16 @@ final class ControlRunner: @unchecked Sendable {
     func receive(_ event: ControlEvent) {
         eventLoop.execute {
             self.handle(event)
+            self.finishBatch()
+        }
+    }
+
+    /// Passes on the membership of another cluster, which has probed this node's address for the member `target`.
+    func noteCall(of target: NodeID, in exchange: MembershipExchange) {
+        eventLoop.execute {
+            let now: Instant = self.readClock()
+            self.machine.noteCall(of: target, in: exchange, at: now, into: &self.effects)
+            self.carryOutEffects(at: now)
             self.finishBatch()
         }
     }
@@ -252,7 +262,7 @@ final class ControlRunner: @unchecked Sendable {
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
-        statistics.problems? += archiveProblems + diskProblems + (groups?.upkeep.problems ?? [])
+        statistics.problems? += archiveProblems + hostProblems + (groups?.upkeep.problems ?? [])
         statistics.sharedSettings = sharedSettings
         statistics.freeBytes = freeBytes.map { UInt64($0) }
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }

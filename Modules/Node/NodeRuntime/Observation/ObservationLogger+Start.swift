@@ -54,6 +54,8 @@ extension ObservationLogger {
         }
     }
 
+    func note(awaitingOperator reason: String) { logger.warning("\(reason)") }
+
     /// Logs that the name which the node advertises no longer has the address that it had at the start.
     func noteMovedName(_ name: String, from advertised: String, to addresses: [String]) {
         logger.warning(

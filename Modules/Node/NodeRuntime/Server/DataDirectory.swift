@@ -22,7 +22,7 @@ struct DataDirectory {
             lock = try fileSystem.lock(path)
         } catch .locked {
             throw .dataDirectory(
-                "the data directory \(path) is in use by another node; stop that node, or choose another directory with --data-dir"
+                "the data directory \(path) is in use by another node; stop that node (lslocks shows its process), or give this one its own --port and --data-dir"
             )
         } catch {
             throw Self.unusable(path, error)

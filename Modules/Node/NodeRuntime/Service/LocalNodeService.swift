@@ -212,6 +212,13 @@ final class LocalNodeService: NodeService, KeyService {
     }
 
     private func status(_ statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true) -> ClusterStatus {
+        var statistics: [NodeID: NodeStatistics] = statistics
+        if archiveWatch.verdict.standby != nil {
+            // Each member judges the standby by its own last read, which can contradict this node's summary.
+            for node in statistics.keys where node != control.machine.view.own {
+                statistics[node]?.problems?.removeAll { $0.kind == HealthProblem.Kind.standby.rawValue }
+            }
+        }
         var status = control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
         // Not a problem, because the check has to pass between the restarts that switch TLS on.
         if let warning = security?.warning { status.notes = [warning] + (status.notes ?? []) }

@@ -79,7 +79,8 @@ struct NodeAssembly {
             limits: configuration.databaseLimits,
             memoryLimit: memory?.limit?.byteCount, unread: port.clients.unreadAnswers,
             tableShardCount: configuration.tableShardCount)
-        let datagrams: GossipSocket = try await openGossipPort(for: control, orClose: storage)
+        let callers: CallerWatch = CallerWatch(of: configuration.control(in: home.ring).clusterTag, by: port.inquiries)
+        let datagrams: GossipSocket = try await openGossipPort(for: control, callers, orClose: storage)
         let archive = ArchiveDriver(configuration, name: name, control: control, groups: groups)
         let service: LocalNodeService = LocalNodeService(
             clusterName: configuration.cluster, valueByteLimit: configuration.valueByteLimit, shards: shards,
@@ -98,11 +99,14 @@ struct NodeAssembly {
             inventory: inventory, randomSeed: generator.next())
         let nextStart = NextStartWatch(configuration, name: name, logger: observers.log?.logger)
         let room = RoomWatch(name: name)
-        loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { _ in
+        loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [security, name] _ in
             storage.tick()
             nextStart.tick(beside: storage)
             room.tick(at: control)
-            control.diskProblems = nextStart.problems + room.problems
+            let lockouts: [HealthProblem] = (security?.lockouts() ?? []).map {
+                HealthProblem(.access, "\(name): \($0)")
+            }
+            control.hostProblems = nextStart.problems + room.problems + lockouts
             backups.tick()
             service.archiveWatch.tick(at: service)
         }
@@ -120,7 +124,10 @@ struct NodeAssembly {
             storage: storage, directory: directory, observers: observers,
             directReader: DirectReader(
                 control: control, observers: observers, defaultRead: configuration.read, isTraced: tracer != nil),
-            watches: [Task { await seedWatch.run(reportingTo: control) }, nameWatch].compactMap { $0 })
+            watches: [
+                Task { await seedWatch.run(reportingTo: control) }, Task { await callers.run(reportingTo: control) },
+                nameWatch,
+            ].compactMap { $0 })
     }
 
     /// Returns the queue in which clients' operations wait for their admission.
@@ -166,10 +173,13 @@ struct NodeAssembly {
     }
 
     private func openGossipPort(
-        for control: ControlRunner, orClose storage: StorageRunner
+        for control: ControlRunner, _ callers: CallerWatch, orClose storage: StorageRunner
     ) async throws(StartFailure) -> GossipSocket {
         let address: Endpoint = Endpoint(host: port.bindHost, port: endpoint.port)
-        var handlers = GossipSocket.Handlers { datagram, sender in control.receive(.datagram(datagram, from: sender)) }
+        var handlers = GossipSocket.Handlers { datagram, sender in
+            callers.note(datagram, from: sender)
+            control.receive(.datagram(datagram, from: sender))
+        }
         handlers.ignored = { [observers] in observers.observe(.message(.datagramIgnored($0, from: $1))) }
         handlers.failed = { [observers] in observers.observe(.message(.datagramsFailed($0))) }
         if let seal = security?.gossip {

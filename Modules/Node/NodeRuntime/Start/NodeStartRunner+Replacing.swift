@@ -3,43 +3,29 @@ import Ring
 import StateMachines
 
 extension NodeStartRunner {
-    /// How long to wait for the members to agree whether the replaced member is running.
+    /// How long to wait for the members to agree whether a member is running.
     private static let patience: Duration = .seconds(15)
 
     /// Lets this new node take the place of a member (`--replace`). The others get the records of both together.
-    /// Otherwise this node would briefly own other partitions.
-    func takePlace(
-        of text: String, in membership: inout Membership, _ ring: RingConfiguration
-    ) async throws(StartFailure) {
-        let running = try await findRunning(besides: text, in: membership)
-        let change: MembershipChange
-        let plan: MembershipPlan
-        do throws(MembershipRequestFailure) {
-            change = try RequestedChange.replace(text, with: "\(node)")
-                .resolved(in: membership) { running.contains($0.id) }
-        } catch {
-            throw .configuration("--replace \(text): \(error.reason)")
+    /// Otherwise this node would briefly own other partitions. Returns why the node has to wait instead, if it has.
+    func carryOut(
+        _ replacement: Replacement, in membership: inout Membership, _ ring: RingConfiguration
+    ) async throws(StartFailure) -> String? {
+        let running: Set<NodeID> = try await findRunning(in: membership)
+        switch replacement.outcome(for: node, in: membership, ring, running: running) {
+        case .refuse(let reason): throw .configuration(reason)
+        case .wait(let reason): return reason
+        case .takePlace(let member, let result):
+            observers.observe(.start(.replaces(member, isAlive: running.contains(member.id))))
+            membership = result
+            return nil
         }
-        do throws(MembershipPlan.Failure) {
-            plan = try MembershipPlan([change], to: membership, configuration: ring) { running.contains($0) }
-        } catch {
-            throw .configuration("--replace \(text): \(membership.explain(error))")
-        }
-        if let partitions = plan.risks[.lastCopy] {
-            throw StartFailure(.lastCopies(member: text, partitions: partitions))
-        }
-        if let replaced = membership[change.member] {
-            observers.observe(.start(.replaces(replaced, isAlive: running.contains(replaced.id))))
-        }
-        membership = plan.result
     }
 
     /// Returns the members that are running, and this node. A member that this node cannot reach may only be behind a
     /// firewall, or restart. So a member counts as failed only if no other one can reach it either. That takes them
     /// some seconds to find out.
-    private func findRunning(
-        besides text: String, in membership: Membership
-    ) async throws(StartFailure) -> Set<NodeID> {
+    private func findRunning(in membership: Membership) async throws(StartFailure) -> Set<NodeID> {
         let members = membership.records.filter { $0.id != node && $0.effectiveState.isInRing }
         let deadline = Clock.now().advanced(by: Self.patience)
         while true {
@@ -48,9 +34,7 @@ extension NodeStartRunner {
             let reached = await inquiries.membersReached(by: answering.map(\.endpoint))
             let known = Set(answering.map(\.id)).union([node])
             let doubtful = members.filter { !known.contains($0.id) && reached.contains("\($0.id)") }
-            if !doubtful.contains(where: { $0.name == text || "\($0.id)".hasPrefix(text.lowercased()) })
-                || deadline <= Clock.now()
-            {
+            if doubtful.isEmpty || deadline <= Clock.now() {
                 return known.union(doubtful.map(\.id))
             }
             do {

@@ -70,11 +70,12 @@ struct NodeStartRunner {
                 // another cluster. Then it goes on with those.
                 responder.setFormationRunner(nil)
                 let promised = formation?.followedClusterID ?? 0
-                guard promised == 0 || promised == exchange.configuration.clusterID else {
-                    responder.setFormationRunner(formation)
-                    break
+                if promised == 0 || promised == exchange.configuration.clusterID,
+                    let home = try await join(exchange, progress: &progress)
+                {
+                    return (home, open)
                 }
-                return (try await join(exchange), open)
+                responder.setFormationRunner(formation)
             case .createClusterTogether:
                 progress.waits(for: .newNodes(formation?.obstacle ?? ""))
             case .wait(let problem):
@@ -115,7 +116,10 @@ struct NodeStartRunner {
         return try create(newCluster.membership, newCluster.configuration)
     }
 
-    private func join(_ exchange: MembershipExchange) async throws(StartFailure) -> NodeHome {
+    /// Returns `nil` if the node has to wait before it takes the place of a member.
+    private func join(_ exchange: MembershipExchange, progress: inout StartProgress) async throws(StartFailure)
+        -> NodeHome?
+    {
         var membership = exchange.membership
         if membership[node] != nil {
             // This node is one of the founding members, so the cluster already has its record.
@@ -124,9 +128,9 @@ struct NodeStartRunner {
             // The seed may be on this machine, although other members are not.
             let members = membership.records.filter { $0.effectiveState.isInRing }
             try await loopback?.check(members.map { Endpoint(host: $0.host, port: Int($0.port)) }, role: "member")
-            // A supervisor cannot know whether a node with an empty directory had a predecessor of its name.
-            let lacksPredecessor = configuration.replacedMember == name && !members.contains { $0.name == name }
-            let replaced: String? = lacksPredecessor ? nil : configuration.replacedMember
+            let replaced: Replacement? = configuration.replacedMember.flatMap {
+                Replacement(of: $0, by: name, isInMemory: configuration.engine == .memory, in: membership)
+            }
             try await rejectTakenName(in: membership, reportsDead: replaced == nil)
             let waits = configuration.joinMode == .manual && replaced == nil
             if waits, let refusal = Capabilities.directives.refusal(by: membership.records) {
@@ -137,8 +141,9 @@ struct NodeStartRunner {
                     "the cluster has no room for another member: its members, and the former ones whose places they have taken, are \(Membership.limit); let a member leave first"
                 )
             }
-            if let replaced {
-                try await takePlace(of: replaced, in: &membership, exchange.configuration)
+            if let replaced, let reason = try await carryOut(replaced, in: &membership, exchange.configuration) {
+                progress.waitsForOperator(reason)
+                return nil
             }
         }
         return try create(membership, exchange.configuration)
@@ -298,6 +303,7 @@ struct StartProgress {
     private let observers: NodeObservers
     private var last: (obstacle: StartObstacle, at: Instant)?
     private var attempt = 0
+    private let warnings: LogThrottle = LogThrottle(interval: .seconds(60))
 
     init(observers: NodeObservers) {
         self.observers = observers
@@ -309,6 +315,10 @@ struct StartProgress {
         if let last, now < last.at.advanced(by: obstacle == last.obstacle ? .seconds(15) : .seconds(2)) { return }
         last = (obstacle, now)
         observers.observe(.start(.waiting(obstacle)))
+    }
+
+    func waitsForOperator(_ reason: String) {
+        if warnings.admitLine(at: Clock.now()) { observers.log?.note(awaitingOperator: reason) }
     }
 
     mutating func pause(isFormingCluster: Bool) -> Duration {

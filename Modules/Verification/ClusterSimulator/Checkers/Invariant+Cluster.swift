@@ -15,6 +15,7 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume, .sickMembersArePassedOver, .requestsTakeShortestWays,
+            .onlyOperatorsGiveUpData, .waitCoversMissedWrites,
         ] + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
@@ -101,6 +102,12 @@ extension Invariant {
     package static let evictionsAreSafe = Invariant(
         "evictionsAreSafe",
         "a member is evicted only by a majority that has missed it for the whole time, and has its writes")
+    package static let onlyOperatorsGiveUpData: Invariant = Invariant(
+        "onlyOperatorsGiveUpData",
+        "while the disks of a write's quorum exist, and no operator has given them up, the write is not lost")
+    package static let waitCoversMissedWrites: Invariant = Invariant(
+        "waitCoversMissedWrites",
+        "a wait for a returned member ends under load, and every owner then has the earlier writes")
     package static let digestsAreRight = Invariant(
         "digestsAreRight", "the digest that an index keeps for a partition is that of its entries")
     /// Not checked in runs without anti-entropy, or while a node runs an earlier release.

@@ -216,6 +216,8 @@ enum PlantedBugList {
                 .returnBringsNoSweep,
             ]
         ),
+        (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),
+        (.returningMember, [.waitIgnoresHints, .waitIgnoresComparison]),
         (.largeGroup, [.deadPagesAreNotWeighed]),
         (.lastDisk, [.keptPagesAreDeleted, .topPageCountsAsWhole, .restartForgetsKeptState]),
         (

@@ -70,6 +70,10 @@ package enum Script: String, CaseIterable, Sendable {
     case rollingRestart
     /// A disk hangs or is slow, or a link breaks, under requests at every node (``SickMemberDrill``).
     case sickMember
+    /// Nodes start on empty directories with `--replace`, and the disks return (``EmptyVolumeDrill``).
+    case emptyVolumes
+    /// An operator waits for a member that has missed writes (``ReturnDrill``).
+    case returningMember
     /// All members are far from each other, and then only one is (``DistanceDrill``).
     case distance
     /// Writes of one key overlap at different nodes, in the way that the seed chooses (``RaceScript``).
@@ -168,6 +172,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .stalledFollower: [1, 2, 3, 4, 5]
         // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
         case .archive: [1, 2, 3, 5, 8, 10, 11]
+        case .emptyVolumes, .returningMember: [1, 2, 3, 4]
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
@@ -186,6 +191,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .earlierPlace: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).setPlaceBack() }
         case .stalledFollower: StandbySite.run(seed: seed) { try StandbyTroubleScript(site: $0).stall(seed: seed) }
         case .sickMember: SickMemberDrill(seed: seed).run()
+        case .emptyVolumes: EmptyVolumeDrill(seed: seed).run()
+        case .returningMember: ReturnDrill(seed: seed).run()
         case .distance: DistanceDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
@@ -286,7 +293,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
-            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance:
+            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .emptyVolumes,
+            .returningMember:
             break
         }
     }

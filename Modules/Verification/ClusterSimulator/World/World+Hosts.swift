@@ -27,19 +27,25 @@ extension World {
         joining invitation: Invitation?, replacing other: NodeID? = nil, waits: Bool = false,
         weight: UInt32 = Member.standardWeight
     ) throws(StorageFailure) {
-        let index = hosts.count
-        guard index < options.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else {
-            return
-        }
-        let host = SimulatedHost(
-            index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
+        guard let host = addHost() else { return }
         host.weight = weight
-        if index == 0 { host.evictionFactor = options.firstEvictionFactor }
-        hosts.append(host)
-        directory.hostOfPort[address.port] = index
         // A node refuses to wait if a member could not read its record.
         host.isWaiting = waits && invitation?.membership.oldMember() == nil
         try createNode(on: host, joining: invitation, replacing: other.map { (id: $0, isAlive: true) })
+    }
+
+    /// Adds a host with a new identity and without a node, unless there are too many.
+    func addHost() -> SimulatedHost? {
+        let index = hosts.count
+        guard index < options.hostLimit, let address = GossipAddress(host: "sim", port: UInt16(index + 1)) else {
+            return nil
+        }
+        let host = SimulatedHost(
+            index: index, id: NodeID(from: &generator), address: address, seed: generator.next())
+        if index == 0 { host.evictionFactor = options.firstEvictionFactor }
+        hosts.append(host)
+        directory.hostOfPort[address.port] = index
+        return host
     }
 
     /// What a joining node gets from a member: the member's address as a seed, and the membership.
@@ -71,6 +77,22 @@ extension World {
     func createNode(
         on host: SimulatedHost, joining invitation: Invitation?, replacing other: (id: NodeID, isAlive: Bool)? = nil
     ) throws(StorageFailure) {
+        var membership: Membership = enroll(host, joining: invitation)
+        if let other {
+            // Both records reach the others together. Otherwise the member would briefly own other partitions.
+            let change = MembershipChange.replace(other.id, with: host.id, isAlive: other.isAlive)
+            if let plan = try? MembershipPlan([change], to: membership, configuration: ring) {
+                membership = plan.result
+                evidence.changes.note(plan, in: ring)
+                report("host \(host.index) takes the place of \(other.id.description.prefix(8))")
+                marks.count(.replacement)
+            }
+        }
+        try found(host, with: membership, seeds: invitation.map { [$0.seed] } ?? [])
+    }
+
+    /// Returns the membership with the first record of a host's node.
+    func enroll(_ host: SimulatedHost, joining invitation: Invitation?) -> Membership {
         directory.hostOfNode[host.id] = host.index
         var record = Member(
             id: host.id, name: "host-\(host.index)", host: host.address.host, port: host.address.port,
@@ -84,20 +106,16 @@ extension World {
         var membership = invitation?.membership ?? Membership()
         membership.enroll(record)
         directory.enrolled[host.id] = membership[host.id]
-        if let other {
-            // Both records reach the others together. Otherwise the member would briefly own other partitions.
-            let change = MembershipChange.replace(other.id, with: host.id, isAlive: other.isAlive)
-            if let plan = try? MembershipPlan([change], to: membership, configuration: ring) {
-                membership = plan.result
-                evidence.changes.note(plan, in: ring)
-                report("host \(host.index) takes the place of \(other.id.description.prefix(8))")
-                marks.count(.replacement)
-            }
-        }
+        return membership
+    }
+
+    /// Writes the identity and the first membership to a host's empty disk, and starts its node.
+    func found(_ host: SimulatedHost, with membership: Membership, seeds: [GossipAddress]) throws(StorageFailure) {
+        guard let record = membership[host.id] else { throw .notFound("a record of host \(host.index)") }
         _ = try NodeHome.create(
-            membership[host.id] ?? record, joining: membership, cluster: Self.cluster, ring: ring,
-            in: SimulatedHost.directory, on: host.fileSystem)
-        try start(host, seeds: invitation.map { [$0.seed] } ?? [])
+            record, joining: membership, cluster: Self.cluster, ring: ring, in: SimulatedHost.directory,
+            on: host.fileSystem)
+        try start(host, seeds: seeds)
     }
 
     /// Starts the node whose identity is on a host's disk.

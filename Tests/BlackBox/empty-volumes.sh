@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# runs: ci
+# Nodes start on empty directories, as after missing mounts, with settings that were left over. None of them gives up
+# data, expels a healthy member, or poses as the cluster.
+# shellcheck source=Tests/BlackBox/lib/secure.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
+
+# start_empty INDEX OPTION…: starts a member's node on a new directory.
+start_empty() {
+    start "n$1" --port "${ports[$1]}" --data-dir "$(mktemp -d -p "$folder")" "${@:2}"
+    pids[$1]=$pid
+}
+# write PREFIX INDEX
+write() { succeeds curl -sSf -m 60 -X PUT --data value "$(url "$2" "/v1/kv/$1")[1-50]"; }
+has_keys() { (($("$toystore" keys | wc -l) == $1)); }
+is_ready() { curl -sf -m 5 "$(url "$1" /readyz)"; }
+
+start_cluster 3 0
+seed=(--seed "$TOYSTORE_NODE")
+stop_node 1
+write first 2
+stop_node 2 && stop_node 3
+restart 1
+for index in 2 3; do start_empty "$index" "${seed[@]}" --replace "n$index" --expect 3; done
+for index in 2 3; do says "n$index" 'only be on the disks of n2, n3; .* toystore remove n2 n3' 60; done
+is_ready 2 && fail "a node that waits is ready"
+for index in 2 3; do stop_node "$index" && restart "$index"; done
+settle
+has_keys 50 || fail "the writes are not back with their disks"
+echo "two empty nodes wait, and the disks bring the writes back"
+
+stop_node 1
+start_empty 1
+says n1 'is called as the member n1 of another cluster' 60
+is_ready 1 && fail "an empty first node poses as the cluster"
+refused 1 'another cluster with the same name' "$toystore" status --check
+stop_node 1 && restart 1
+settle
+echo "an empty first node that its peers call is not ready"
+
+stop_node 3
+new_port && ports[4]=$port
+start_empty 4 "${seed[@]}" --replace n3
+says n4 '^ready ' 60
+start_empty 3 "${seed[@]}"
+says n3 '^ready ' 60
+settle
+stop_node 4
+start_empty 4 "${seed[@]}" --replace n3
+ends "$pid" 60
+says n4 'replace n3 may be left over' 1
+start_empty 4 "${seed[@]}" --replace n4
+says n4 '^ready ' 60
+settle
+succeeds "$toystore" status --check
+echo "one replacement needs no flag, and a setting that was left over expels nobody"
+
+stop_node 3 && stop_node 4
+for index in 3 4; do start_empty "$index" "${seed[@]}" --replace "n$index"; done
+says n3 'toystore remove n3 n4' 60
+succeeds "$toystore" remove n3 n4 --force fewer-copies
+for index in 3 4; do says "n$index" '^ready ' 60; done
+settle
+succeeds "$toystore" status --check
+has_keys 50 || fail "keys that the remaining members had are gone"
+echo "the nodes that wait join once an operator has removed their predecessors"
