@@ -1,8 +1,9 @@
 import CommandSupport
 import GroupKinds
+import NodeCore
 import RedisCommands
 
-/// What the tables and the atomic databases have lost at all owners.
+/// What the plain keys, the tables and the atomic databases have lost.
 struct LossReport: Encodable {
     /// What a member keeps of a damaged atomic database.
     struct EarlierState: Encodable {
@@ -26,9 +27,12 @@ struct LossReport: Encodable {
         "All indexes are being built again. Wherever recent writes were lost, transactions may be torn, "
         + "and the creation, change or deletion of a table may be undone."
 
+    private(set) var keys: KeyLossReport
     let gaps: [TableRecovery.Gap]
     let warnings: [String]
     let damagedAtomicDatabases: [Int]
+    /// Those that have lost all of their data with a partition, and count as empty now.
+    private(set) var emptiedAtomicDatabases: [Int] = []
     let earlierStates: [EarlierState]
     let rebuilding: Bool
     /// The tables to which `--accept-loss` gives, or has given, a new stream. Absent if they are not known.
@@ -39,9 +43,19 @@ struct LossReport: Encodable {
     init(_ mode: TableRecovery.Mode, through links: MemberLinks, on console: Console) async throws {
         // A shard that was only behind shows no gap, so no index can be trusted.
         let rebuildsIndexes = mode != .survey
+        keys = KeyLossReport(try await KeyLoss(through: links))
+        guard mode != .survey || keys.membersLackingUnknownKeys.isEmpty else {
+            // Until that loss is given up, groups cannot be read.
+            (gaps, warnings, damagedAtomicDatabases, earlierStates, rebuilding, newStreams) = (
+                [], [], [], [], false, nil
+            )
+            return
+        }
+        if mode != .survey, keys.hasRecords { try await KeyLoss.accept(.acceptRecords, through: links) }
         let recovery = try TableRecovery(links, on: console)
         var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []
+        var emptied: [Int] = []
         var states: [EarlierState] = []
         do {
             for number in AtomicDatabase.numbers {
@@ -52,14 +66,22 @@ struct LossReport: Encodable {
             }
             found = try await recovery.run(mode, withLogs: links.supportsStreams)
             if rebuildsIndexes { try await recovery.rebuildIndexes() }
+            // Last, because the tables could no longer tell what they have lost.
+            if mode != .survey, !keys.lostPartitions.isEmpty {
+                try await KeyLoss.accept(.acceptPartitions, through: links)
+                for number in damaged where try await !links.database(number).isDamaged() { emptied.append(number) }
+            }
         } catch {
             // A repetition no longer finds what has gone back.
+            if mode != .survey, keys.hasRecords { console.remark(keys.text) }
             for state in states { console.remark(state.line) }
             if !found.isEmpty { console.remark(found.text) }
             throw error
         }
         gaps = found
-        damagedAtomicDatabases = damaged
+        keys.givenUp = mode != .survey
+        emptiedAtomicDatabases = emptied
+        damagedAtomicDatabases = damaged.filter { !emptied.contains($0) }
         earlierStates = states
         rebuilding = rebuildsIndexes
         newStreams = await recovery.tablesWithStreams()
@@ -86,13 +108,18 @@ struct LossReport: Encodable {
     }
 
     var text: String {
-        let databases: [String] = damagedAtomicDatabases.map { "atomic database \($0) has lost data\n" }
+        guard keys.givenUp || keys.membersLackingUnknownKeys.isEmpty else {
+            return keys.text + "tables and atomic databases cannot be searched until that is given up\n"
+        }
+        let databases: [String] =
+            damagedAtomicDatabases.map { "atomic database \($0) has lost data\n" }
+            + emptiedAtomicDatabases.map { "atomic database \($0) counts as empty now\n" }
         let lines = gaps.text + (databases + earlierStates.map(\.line)).joined()
         var advice: String = rebuilding ? Self.effects(newStreams: newStreams).joined(separator: "\n") : Self.blindSpot
         if !rebuilding, let newStreams, !newStreams.isEmpty {
             advice += " That begins new streams for \(newStreams.joined(separator: ", "))."
         }
-        return (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + advice + "\n"
+        return keys.text + (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + advice + "\n"
     }
 
     /// The ways out of what is still damaged, if anything is.
@@ -101,6 +128,7 @@ struct LossReport: Encodable {
             "Replace database \(number) with toystore restore DIR --atomic-db \(number) --replace, clear it with "
                 + "FLUSHDB, or keep what is left with toystore export and toystore import --replace."
         }
+        if let way = keys.way { ways.insert(way, at: 0) }
         if gaps.contains(where: { !$0.givenUp && $0.log != nil }) {
             ways.append("No backup has the records of streams: give them up with toystore repair --accept-loss.")
         }

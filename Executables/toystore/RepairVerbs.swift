@@ -23,9 +23,10 @@ struct Repair: Verb {
     @Flag(help: "Only count the keys that differ. A member that restarts repairs again.") var pause = false
     @Flag(help: "Repair again.") var resume = false
     @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
-    @Flag(help: "Name the tables and atomic databases with data that no owner has. Exit with 1 if there are any.")
+    @Flag(
+        help: "Name the keys, partitions, tables and databases that are damaged or lost. Exit with 1 if there are any.")
     var lost: Bool = false
-    @Flag(help: "Go back to the state that a member keeps, or else give up such data of tables. Rebuild all indexes.")
+    @Flag(help: "Give these up, or go back to the state that a member keeps of them. Rebuild all indexes.")
     var acceptLoss: Bool = false
     @Flag(help: "With --accept-loss: take nothing back. Tables give up their lost pages, and their earlier states.")
     var gapsOnly: Bool = false

@@ -103,6 +103,24 @@ import Testing
         #expect(try apply([.remove(id[2])], to: apply([.remove(id[1])], to: start)).conflicts.isEmpty)
     }
 
+    @Test func `the loss of last copies is remembered until it is accepted, once all members can read that`() throws {
+        let removals = id[1...3].map(MembershipChange.remove)
+        #expect(try apply(removals, to: cluster("aaaaaa"), risks: [.lastCopy]).lostPartitions(of: 64) == nil)
+        let start = upgraded(cluster("aaaaaa"))
+        var lost = try apply(removals, to: start, risks: [.lastCopy])
+        let common = start.records.prefix(3).reduce(PartitionSet.all(of: 64)) { $0.intersection($1.holdings) }
+        lost.amend(id[4]) { $0.holdings = .all(of: 64) }
+        var accepted = lost
+        accepted.acceptLostPartitions()
+        #expect(lost.lostPartitions(of: 64) == common && accepted.lostPartitions(of: 64) == nil)
+        #expect(lost.epoch.measure < accepted.epoch.measure && accepted.includes(lost))
+        for membership in [lost, accepted] {
+            var bytes = ByteBuffer()
+            membership.encode(into: &bytes)
+            #expect(try Membership(decoding: &bytes) == membership)
+        }
+    }
+
     @Test func `an operator can insist on removals that are held back`() throws {
         var merged = try both([.remove(id[1]), .remove(id[2])], [.remove(id[3])], to: cluster("aaaaaa"))
         merged = try apply([.remove(id[1]), .remove(id[2])], to: merged)

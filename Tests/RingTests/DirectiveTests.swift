@@ -85,6 +85,24 @@ import Testing
         }
     }
 
+    @Test func `a loss has one encoding, which only a removal can have`() throws {
+        var directive = Directive(epoch: 1, kind: .remove, weight: nil)
+        let forms: [(PartitionLoss, [UInt8])] = [
+            (.accepted, [2, 0x40, 0, 0, 0]), (.unaccepted(.all(of: 64)), [2, 0x80, 0, 0, 0, 0x26]),
+        ]
+        for (loss, form) in forms {
+            directive.loss = loss
+            var bytes = ByteBuffer()
+            directive.encode(into: &bytes)
+            #expect(bytes == ByteBuffer(bytes: [0, 0, 0, 1] + form))
+            #expect(try Directive(decoding: &bytes) == directive)
+        }
+        for form in [[1, 0x40, 0, 0, 0], [2, 0xc0, 0, 0, 0], [2, 0x80, 0, 0, 0, 0x06]] as [[UInt8]] {
+            var bytes = ByteBuffer(bytes: [0, 0, 0, 1] + form)
+            #expect(throws: DecodingFailure.self) { try Directive(decoding: &bytes) }
+        }
+    }
+
     @Test func `a membership's measure fits into 64 bits`() throws {
         let greatest = NodeID(high: .max, low: .max)
         var directive = Directive(epoch: .max, kind: .leave, weight: .max, replacement: greatest)

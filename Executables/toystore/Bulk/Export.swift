@@ -4,6 +4,7 @@ import CommandSupport
 import Coordinator
 import DataExports
 import FoundationEssentials
+import NodeCore
 import StateMachines
 
 /// Writes keys and their values to a file.
@@ -30,6 +31,8 @@ struct Export: Verb {
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Continue the export in the file, if there is one. A finished one stays as it is.") var resume = false
+    @Flag(help: "Leave out the keys that are damaged at too many owners, name them, and exit with 1.")
+    var skipLost: Bool = false
     @Option(
         help: ArgumentHelp(
             "Export this database of the atomic Redis port instead, as it is at one instant.", valueName: "number"),
@@ -55,7 +58,7 @@ struct Export: Verb {
         var omittedAtomicDatabases: [Int]?
         /// Why these two may lack some. Absent if they do not.
         var omissionsAreUnknown: String?
-        /// What the table or the database has lost. Absent if it is whole.
+        /// What the export lacks because it is lost. Absent if it is whole.
         var gaps: [String]?
         /// Whether the items of a table are of one instant, and if not, why.
         var oneInstant: Bool?
@@ -113,22 +116,32 @@ struct Export: Verb {
             }
             return try show(Report(exported: found.count), gaps: found.gaps, after: kind, on: console)
         }
+        var skipped: [String] = []
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            let export = KeyExport(bulk: bulk, prefix: prefix, options: read.options)
+            var export = KeyExport(bulk: bulk, prefix: prefix, options: read.options)
+            if skipLost {
+                export.findDamagedKey = { [cluster] token in
+                    let loss = try? await cluster.withMembers(on: console, to: "look for lost data") {
+                        try await KeyLoss(through: $0)
+                    }
+                    return loss?.keys.first { $0.token == "\(token)" }?.title
+                }
+            }
             let found: KeyExport.Outcome = try await export.write(to: file, kind, resuming: resume, on: console)
             report.exported = found.count
+            skipped = found.skipped.map { "\($0) is damaged" }
             if found.wasComplete { report.wasComplete = true }
             if found.isClusterUnchecked { report.clusterIsUnchecked = true }
             if !found.missingMembers.isEmpty { report.missingMembers = found.missingMembers }
         }
-        guard prefix.readableBytes == 0 else { return try show(report, after: kind, on: console) }
+        guard prefix.readableBytes == 0 else { return try show(report, gaps: skipped, after: kind, on: console) }
         console.ifInterrupted(say: "The export has all keys, but neither tables nor atomic databases.")
         let omissions = await ExportOmissions.find(in: cluster, on: console)
         if !omissions.tables.isEmpty { report.omittedTables = omissions.tables }
         if !omissions.databases.isEmpty { report.omittedAtomicDatabases = omissions.databases }
         report.omissionsAreUnknown = omissions.doubt
-        try show(report, after: kind, on: console)
-        console.remark(omissions.text(at: cluster))
+        defer { console.remark(omissions.text(at: cluster)) }
+        try show(report, gaps: skipped, after: kind, on: console)
     }
 
     private func show(_ report: Report, gaps: [String], after kind: ExportTarget.Kind, on console: Console)

@@ -26,6 +26,9 @@ public struct RepairConfiguration: Sendable {
     /// The number of bytes of objects to exchange per second; `nil` for no limit.
     public var bytesPerSecond: UInt64?
 
+    /// Whether a peer that returns is compared at once. An operator who wants comparisons rarely does not get those.
+    var comparesAfterAbsence: Bool { period.map { $0 < .seconds(86_400) } ?? false }
+
     /// Creates the standard configuration.
     public init() {}
 }

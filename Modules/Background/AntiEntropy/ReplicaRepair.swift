@@ -125,7 +125,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
                 peer.due = max(peer.due, now.advanced(by: retryDelay))
             }
             peer.isReachable = isReachable
-            if isFirst || !isReachable, configuration.period != nil, view.supports(.antiEntropy, at: node) {
+            if isFirst || !isReachable, configuration.comparesAfterAbsence, view.supports(.antiEntropy, at: node) {
                 peer.absence = .open
             }
             return peer

@@ -73,7 +73,9 @@ package struct NodeCall<Answer: Sendable> {
     }
 
     package static func repair(_ request: RepairRequest) -> Self where Answer == RepairStatus {
-        Self(request.action == nil ? .repairStatus : .repairAction) { $0.repair(request, completion: $1) }
+        Self(request.action == nil && request.loss == nil ? .repairStatus : .repairAction) {
+            $0.repair(request, completion: $1)
+        }
     }
 
     package static func quarantine(_ request: QuarantineRequest) -> Self where Answer == QuarantinePage {

@@ -20,14 +20,16 @@ package struct UpkeepProblem: Sendable {
         switch (kind, trouble.isDamage) {
         case (.database(let number), true):
             summary = "atomic database \(number) has lost data that no owner has"
-            detail = "replace it with toystore restore DIR --atomic-db \(number) --replace, or clear it with FLUSHDB"
+            detail =
+                "replace it from the archive or a backup with toystore restore PLACE --atomic-db \(number) --replace, or clear it with FLUSHDB"
         case (.tables(.log), true):
             summary = "the streams of tables have lost data that no owner has"
             detail = "toystore repair --lost names them, and toystore repair --accept-loss begins new ones"
         case (.tables, true):
             summary = "the tables have lost data that no owner has"
             detail =
-                "toystore repair --lost names them; replace them with toystore restore DIR --table NAME --replace, "
+                "toystore repair --lost names them; replace them from the archive or a backup with "
+                + "toystore restore PLACE --table NAME --replace, "
                 + "delete them, or keep what is left with toystore repair --accept-loss"
         case (.logbook, true):
             summary = "the archive's logbook has lost data that no owner has"

@@ -139,6 +139,8 @@ extension PlantedBug {
     package static var waitIgnoresHints: PlantedBug { PlantedBug() }
     /// A member that has returned counts as complete before its copies were compared.
     package static var waitIgnoresComparison: PlantedBug { PlantedBug() }
+    /// A replica that has lost records does not say why it abstains, so atomic operations time out (release 0.7).
+    package static var damagedVoterIsSilent: PlantedBug { PlantedBug() }
     /// A key with a register expires early.
     package static var registerExpiresEarly: PlantedBug { PlantedBug() }
     /// A key expires early although another replica has a register for it.

@@ -36,4 +36,6 @@ package enum ExchangeAnswer: Equatable, Sendable {
     case abstains
     /// It does not count, because its disk is too full.
     case lacksRoom
+    /// It does not count, because its store has lost records of unknown keys.
+    case lacksRecords
 }

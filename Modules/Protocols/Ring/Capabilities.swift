@@ -92,6 +92,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let largeRestores: Self = Self(rawValue: 1 << 37)
     /// Holds back concurrent removals that together give up most copies of a partition.
     package static let guardedQuorums: Self = Self(rawValue: 1 << 38)
+    /// Reads the partitions that a removal has given up, and takes an absent group in these for lost.
+    package static let lossRecords: Self = Self(rawValue: 1 << 39)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -104,7 +106,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums,
+        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums, .lossRecords,
     ]
 }
 

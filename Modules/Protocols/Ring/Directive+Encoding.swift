@@ -14,10 +14,13 @@ extension Directive {
 
     /// The role is the top byte of the weight, so a release that would serve the clients of a standby cannot read it.
     private static let roleShift: UInt32 = 24
+    /// The same byte announces a loss, so that a release which would take lost data for absent cannot read it.
+    private static let lossFlag: UInt32 = 1 << 31
+    private static let acceptedLossFlag: UInt32 = 1 << 30
 
     /// Writes nine bytes: the epoch of the departure, its kind, and the weight of release 0.1 or 0. The registers that
     /// operators have set follow, each with its epoch, and are announced by bits of the kind's byte: the replacement,
-    /// the weight, the zone, the safeguard, the predecessor.
+    /// the weight, the zone, the safeguard, the predecessor. The lost partitions come last.
     public func encode(into buffer: inout ByteBuffer) {
         var code = kind.rawValue
         if namedReplacement != Self.noReplacement { code |= Flag.replacement }
@@ -26,7 +29,8 @@ extension Directive {
         if isAdmitted { code |= Flag.admitted }
         if safeguard != Self.noSafeguard { code |= Flag.safeguard }
         if namedPredecessor != Self.noReplacement { code |= Flag.predecessor }
-        let field: UInt32 = UInt32(role.rawValue) << Self.roleShift | (earlierWeight ?? 0)
+        var field: UInt32 = UInt32(role.rawValue) << Self.roleShift | (earlierWeight ?? 0)
+        if loss != .none { field |= loss == .accepted ? Self.acceptedLossFlag : Self.lossFlag }
         buffer.writeMultipleIntegers(epoch, code, field)
         if code & Flag.replacement != 0 {
             buffer.writeInteger(namedReplacement.epoch)
@@ -46,6 +50,7 @@ extension Directive {
             buffer.writeInteger(namedPredecessor.epoch)
             buffer.writeNodeID(namedPredecessor.value)
         }
+        loss.partitions?.encode(into: &buffer)
     }
 
     /// Reads what ``encode(into:)`` wrote.
@@ -54,7 +59,10 @@ extension Directive {
         let code = try buffer.decodeInteger(as: UInt8.self, "a directive's kind")
         let field = try buffer.decodeInteger(as: UInt32.self, "a directive's weight")
         let weight: UInt32 = field % (1 << Self.roleShift)
-        guard let role = ClusterRole(rawValue: UInt8(field >> Self.roleShift)) else { throw .invalid("a role") }
+        let lossFlags: UInt32 = field & (Self.lossFlag | Self.acceptedLossFlag)
+        guard let role = ClusterRole(rawValue: UInt8((field ^ lossFlags) >> Self.roleShift)) else {
+            throw .invalid("a role")
+        }
         guard let kind = Kind(rawValue: code & ~Flag.all) else { throw .invalid("a directive's kind") }
         guard weight == 0 || (kind != .remove && Member.weightLimits.contains(weight)) else {
             throw .invalid("a directive's weight")
@@ -96,6 +104,12 @@ extension Directive {
                 epoch: try buffer.decodeInteger("the epoch of a predecessor"),
                 value: try buffer.decodeNodeID("a predecessor"))
             guard namedPredecessor.epoch > 0 else { throw .invalid("a predecessor") }
+        }
+        if lossFlags != 0 {
+            loss = lossFlags == Self.lossFlag ? .unaccepted(try PartitionSet(decoding: &buffer)) : .accepted
+            guard kind == .remove, lossFlags.nonzeroBitCount == 1, loss.partitions?.isEmpty != true else {
+                throw .invalid("a loss")
+            }
         }
         isAdmitted = code & Flag.admitted != 0
         self.role = role

@@ -41,6 +41,8 @@ public struct Directive: Hashable, Sendable {
     public internal(set) var isAdmitted = false
     /// The role of the whole cluster (``Membership/role``).
     var role: ClusterRole = .ordinary
+    /// What the member's removal has given up.
+    var loss: PartitionLoss = .none
 
     static let noReplacement = Register(epoch: 0, value: NodeID.zero)
     static let noWeight = Register(epoch: 0, value: 0 as UInt32)
@@ -180,6 +182,7 @@ extension Directive {
         merged.namedPredecessor = max(namedPredecessor, other.namedPredecessor)
         merged.isAdmitted = isAdmitted || other.isAdmitted
         merged.role = max(role, other.role)
+        merged.loss = loss.merged(with: other.loss)
         return merged
     }
 
@@ -196,7 +199,7 @@ extension Directive {
     /// on the result. It also stays the same for two predecessors under one epoch, on which nothing depends.
     var measure: UInt64 {
         let conflicts = (UInt64(safeguard.epoch) << 10 | safeguard.value.rank) + UInt64(namedPredecessor.epoch)
-        let progress: UInt64 = UInt64(role.rawValue) + (isAdmitted ? 1 : 0)
+        let progress: UInt64 = UInt64(role.rawValue) + (isAdmitted ? 1 : 0) + loss.measure
         return rank + conflicts + namedReplacement.measure(namedReplacement.value.high >> 44)
             + chosenWeight.measure(UInt64(chosenWeight.value)) + chosenZone.measure(chosenZone.value.hash >> 44)
             + progress

@@ -15,6 +15,8 @@ public final class HashRing: Sendable {
     /// its ``MemberIndex``.
     public let members: [Member]
     package let role: ClusterRole
+    /// The partitions whose last copies were given up, until an operator accepts that; `nil` if there are none.
+    package let lostPartitions: PartitionSet?
 
     @usableFromInline let replicaSets: [ReplicaSet]
     /// The division of the tokens into partitions.
@@ -33,6 +35,7 @@ public final class HashRing: Sendable {
         self.configuration = configuration
         epoch = membership.epoch
         role = membership.role
+        lostPartitions = membership.lostPartitions(of: configuration.partitions)
         tokenSpace = configuration.tokenSpace
         let members = membership.records.filter { $0.effectiveState.isInRing }
         self.members = members

@@ -56,8 +56,8 @@ extension Membership {
         return isOver ? generation + 1 : generation
     }
 
-    /// Returns the records without former members of earlier generations, except those that a seat depends on. Of a
-    /// chain of replacements, only the first member is needed, if it names the last one.
+    /// Returns the records without former members of earlier generations, except those that a seat depends on or
+    /// that remember a loss. Of a chain of replacements, only the first member is needed, if it names the last one.
     private static func withoutFormerMembers(_ records: [Member], before horizon: UInt16) -> [Member] {
         let seats = Seats(records)
         // A departure can be cancelled, and the member then needs its seat again.
@@ -71,7 +71,9 @@ extension Membership {
         spared.subtract(records.compactMap(\.directive.replacement))
         var kept = records
         for record in records where record.generation < horizon && !record.effectiveState.isInRing {
-            guard !spared.contains(record.id), let index = kept.firstIndex(where: { $0.id == record.id }) else {
+            guard !spared.contains(record.id), record.directive.loss.partitions == nil,
+                let index = kept.firstIndex(where: { $0.id == record.id })
+            else {
                 continue
             }
             var rest = kept

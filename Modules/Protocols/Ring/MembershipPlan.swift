@@ -118,6 +118,7 @@ public struct MembershipPlan: Hashable, Sendable {
                     losesLastCopy: risks[.lastCopy] != nil, isRestored: isRestored)
                 changed.direct(member.id) { $0.with(safeguard) }
             }
+            if risks[.lastCopy] != nil { changed.noteLoss(from: before, to: after) }
             Self.notePredecessors(of: changes, to: membership, in: &changed)
         } else {
             // That member could not read a safeguard.

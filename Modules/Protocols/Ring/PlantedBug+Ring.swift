@@ -20,6 +20,8 @@ extension PlantedBug {
     package static var concurrentRemovalsLoseLastCopy: PlantedBug { PlantedBug() }
     /// Members are removed at the same time, although they have most copies of some keys.
     package static var concurrentRemovalsLoseQuorum: PlantedBug { PlantedBug() }
+    /// Nothing records the partitions whose last copies an operator has given up (release 0.7).
+    package static var lostPartitionsAreForgotten: PlantedBug { PlantedBug() }
     /// A dropped record of a former member is merged again from a node that still has it (memberlist#312).
     package static var forgottenMemberReturns: PlantedBug { PlantedBug() }
     /// The record of a former member is dropped, although the seat of its replacement depends on it.

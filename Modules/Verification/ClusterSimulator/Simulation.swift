@@ -302,7 +302,7 @@ public final class Simulation {
         let drills: [(name: String, isDue: Bool, run: () -> Violation?)] = [
             (
                 "damage", injector.options[.rot] > 0 || injector.options[.unreadable] > 0,
-                { DamageDrill(seed: seed, tracer: tracer).run() }
+                { DamageDrill(seed: seed, usesCommand: seed % 2 == 1, tracer: tracer).run() }
             ),
             ("races", injector.options.kinds.isEmpty || isDrawn && seed % 3 == 1, { Races.drill(after: self.options) }),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
@@ -314,6 +314,7 @@ public final class Simulation {
             ("the last disk", groups != nil, { LastDiskDrill(seed: seed).run() }),
             ("tables", tables != nil, { TableDrill(hasStreams: hasStreams, seed: seed).run() }),
             ("lost pages", tables != nil, { LossDrill(hasStream: hasStreams && seed % 3 == 0, seed: seed).run() }),
+            ("lost partitions", tables != nil, { LostPartitionDrill(seed: seed).run() }),
             ("full disks", tables != nil, { DrainDrill(filling: .disks, hasStream: hasStreams, seed: seed).run() }),
             ("full memory", tables != nil, { DrainDrill(filling: .memory, seed: seed).run() }),
             ("the standby", tables != nil, { StandbyDrill.run(seed: seed, tracer: tracer) }),

@@ -64,6 +64,7 @@ import WireFormat
         try expect(ExchangeAnswer.differentView, "03")
         try expect(ExchangeAnswer.abstains, "04")
         try expect(ExchangeAnswer.lacksRoom, "04 1b 0000")
+        try expect(ExchangeAnswer.lacksRecords, "04 27 0000")
         var careful = Exchange(key: Self.key, object: Self.promise, hash: 5, fingerprint: 4, generation: .first)
         careful.leavesReserve = true
         try expect(careful, "0000000000000004 0000000000000005 00 016b", Self.promiseBytes, "1a 0000")

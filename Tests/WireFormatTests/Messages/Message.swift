@@ -65,7 +65,9 @@ extension Exchange: Message {
     }
 }
 extension ExchangeAnswer: Message {
-    func encodePlain(into buffer: inout ByteBuffer) { (self == .lacksRoom ? .abstains : self).encode(into: &buffer) }
+    func encodePlain(into buffer: inout ByteBuffer) {
+        (self == .lacksRoom || self == .lacksRecords ? .abstains : self).encode(into: &buffer)
+    }
 }
 extension ReplicaRequest: Message {}
 extension HandoffRequest: Message {

@@ -9,7 +9,7 @@ import StateMachines
 ///   none ─ records are damaged or lost ──► restoring ──────────► none
 ///                                            │ every other holder was read, and that was not enough
 ///                                            ├─ keys unknown ──► lost ──────► other holders heal, or --accept-loss
-///                                            └─ keys known ────► damaged ───► the keys are written again
+///                                            └─ keys known ────► damaged ───► the keys are written again, or given up
 /// ```
 /// The raw values are those on the wire.
 package enum DamageState: UInt8, CaseIterable, Sendable {
@@ -61,12 +61,12 @@ package enum DamageState: UInt8, CaseIterable, Sendable {
                 + "leave: restart it; if its disk still fails, start it with a new disk and --replace, or remove it"
         case .lost:
             "\(name) has damaged records of unknown keys, and too few intact copies exist to restore them, so reads of "
-                + "absent keys may fail, and tombstones, joins and backups wait: fix the other members first, "
-                + "then restore a backup if you have one, and start it once with --accept-loss on"
+                + "absent keys and atomic operations may fail, and tombstones, joins and backups wait: restore the archive "
+                + "or a backup if you have one, and give up the rest with toystore repair --accept-loss"
         case .damaged:
             "\(name) has damaged records that no other member has restored, so their keys may fail, and joins and "
-                + "leaves wait for them: if that lasts, write or delete these keys again, or restore a backup; "
-                + "for tables and atomic databases, see toystore repair --lost"
+                + "leaves wait for them: if that lasts, toystore repair --lost names them; restore the archive or a backup, "
+                + "write the keys again, or give them up with toystore repair --accept-loss"
         case .stranded:
             "\(name) cannot hand over records that its disk fails to read, so it keeps their partitions, and cannot "
                 + "leave: if that lasts, start it with a new disk and --replace, or remove it"

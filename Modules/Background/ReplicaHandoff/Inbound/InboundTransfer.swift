@@ -138,6 +138,12 @@ public struct InboundTransfer: TransferMachine, Sendable {
             .orEarlier(pulls.nextDeadline(copying: bulkCopies.partitions, view, in: context))
     }
 
+    /// Stops repairing this node's own copies, because an operator has given up what they lack.
+    package mutating func giveUpRepair(at now: Instant) {
+        damageRepair = DamageRepair(partitionCount: needed.capacity)
+        if let view { change(to: view, at: now) }
+    }
+
     /// Applies a view: determines what is needed and from whom, and discards progress that is no longer valid.
     private mutating func change(to next: TransferView, at now: Instant) {
         // A holder may not have known this node as an owner when it sent its copy for a repair.

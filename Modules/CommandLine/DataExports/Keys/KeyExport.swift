@@ -19,11 +19,15 @@ package struct KeyExport: Sendable {
         package var isClusterUnchecked: Bool = false
         /// The members that have not listed their keys, which a quorum of others has done.
         package var missingMembers: [String] = []
+        /// The damaged keys that this run has left out.
+        package var skipped: [String] = []
     }
 
     package let bulk: BulkClient
     package let prefix: ByteBuffer
     package let options: RequestOptions
+    /// Returns the title of the key with a token if it is damaged, so that the export goes on without it.
+    package var findDamagedKey: @Sendable (UInt64) async -> String? = { _ in nil }
 
     package init(bulk: BulkClient, prefix: ByteBuffer, options: RequestOptions) {
         self.bulk = bulk
@@ -46,8 +50,7 @@ package struct KeyExport: Sendable {
         let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
         console.ifInterrupted(say: advice)
         do throws(CommandFailure) {
-            let request = ListRequest(prefix: prefix, cursor: cursor, options: options)
-            try await export(request, to: target, on: console, counting: &outcome)
+            try await export(from: cursor, to: target, on: console, counting: &outcome)
             try target.finish()
         } catch {
             throw error.adding(advice)
@@ -63,10 +66,29 @@ package struct KeyExport: Sendable {
             prefixBase64: Data(prefix.readableBytesView))
     }
 
-    /// Writes all pages from that of the request on.
+    /// Writes all pages from a cursor on. A page ends before a damaged key, so the next one fails at its token.
     private func export(
-        _ request: ListRequest, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
+        from first: UInt64, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
+    )
+        async throws(CommandFailure)
+    {
+        var cursor: UInt64 = first
+        while true {
+            do throws(CommandFailure) {
+                return try await exportPages(from: &cursor, to: target, on: console, counting: &outcome)
+            } catch {
+                guard cursor < .max, let title = await findDamagedKey(cursor) else { throw error }
+                outcome.skipped.append(title)
+                cursor += 1
+            }
+        }
+    }
+
+    /// Writes pages, and moves the cursor behind each.
+    private func exportPages(
+        from cursor: inout UInt64, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
     ) async throws(CommandFailure) {
+        let request: ListRequest = ListRequest(prefix: prefix, cursor: cursor, options: options)
         var count = outcome.count
         var progress = BulkProgress(on: console, from: BulkProgress.part(before: request.cursor))
         defer { progress.clear() }
@@ -80,8 +102,9 @@ package struct KeyExport: Sendable {
             try target.write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
             progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
             if page.next == nil { progress.clear() }
+            (cursor, outcome.count) = (page.next ?? .max, count)
         }
-        (outcome.count, outcome.missingMembers) = (count, missing)
+        outcome.missingMembers = missing
     }
 
     /// Returns the line of a key, or `nil` if a read finds no value.

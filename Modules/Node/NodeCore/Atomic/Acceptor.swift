@@ -51,7 +51,9 @@ struct Acceptor {
         switch result {
         case .success(let change):
             work.change(slot) { work in
-                guard work.standing.vouches(for: change, in: work.partition, into: &effects) else { return }
+                guard work.standing.vouches(for: change, in: work.partition, into: &effects) else {
+                    return work.answer = change.abstention
+                }
                 work.answer = change.hash == work.hash ? .same : .copy(change.copy)
             }
         case .failure(let refusal):

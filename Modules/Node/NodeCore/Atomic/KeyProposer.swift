@@ -16,6 +16,8 @@ final class KeyProposer {
     var round: (slot: SlotID, plan: ReplicaPlan)?
     /// The replicas that are too full for that round.
     var full: PositionSet = []
+    /// The replicas that have lost records, and so do not count in it.
+    var damaged: PositionSet = []
     /// What the own copy answers once it is committed.
     var ownAnswer = ExchangeAnswer.abstains
     /// When to give up the round, or to end the pause after one.

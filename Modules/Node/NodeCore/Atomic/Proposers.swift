@@ -70,7 +70,7 @@ struct Proposers {
             if let purpose = proposer.runner.pending?.purpose { return run(for: purpose, proposer, slot, &context) }
             guard let plan = proposer.round?.plan else { return }
             let counts = plan.view.standing.vouches(for: change, in: plan.partition, into: &context.effects)
-            proposer.ownAnswer = counts ? .same : .abstains
+            proposer.ownAnswer = counts ? .same : change.abstention
             let step = proposer.coordination.performed(change.outcome, copy: change.copy)
             guard case .send(let object, let positions) = step else { return apply(step, proposer, slot, &context) }
             var exchange: Exchange = Exchange(
@@ -151,11 +151,29 @@ struct Proposers {
         proposer.expire(at: context.now, into: &context.effects)
         guard proposer.hasBatch else { return beginBatch(proposer, slot, &context) }
         if answer == .lacksRoom, proposer.coordination.isAwaitingAnswers { proposer.full.insert(position) }
+        if answer == .lacksRecords, proposer.coordination.isAwaitingAnswers { proposer.damaged.insert(position) }
         let step: AtomicCoordination.Step = proposer.coordination.receive(answer, from: position)
+        if let plan = proposer.round?.plan, !proposer.damaged.isEmpty,
+            proposer.coordination.round?.needs(proposer.damaged) == true
+        {
+            return failForDamage(at: plan.members(at: proposer.damaged), proposer, slot, &context)
+        }
         if case .retry = step, !proposer.full.isEmpty, proposer.coordination.round?.needs(proposer.full) == true {
             return endAttempt(after: .storage(.full), proposer, slot, &context)
         }
         apply(step, proposer, slot, &context)
+    }
+
+    /// Fails the batch at once. Without a quorum of intact stores, the others cannot restore what is lost either.
+    private mutating func failForDamage(
+        at members: [MissingMember], _ proposer: KeyProposer, _ slot: SlotID, _ context: inout Context
+    ) {
+        proposer.coordination.abandon()
+        let reason: String =
+            "records of unknown keys are lost at \(members.map(\.name).joined(separator: ", ")), so too few replicas know "
+            + "that their copies are current: see toystore repair --lost"
+        proposer.fail(into: &context.effects) { .storage(reason, outcome: $0) }
+        beginBatch(proposer, slot, &context)
     }
 
     /// Goes on after a refusal of the own store, or of so many others that no quorum is left.
@@ -329,7 +347,7 @@ struct Proposers {
             }
             return beginBatch(proposer, slot, &context)
         }
-        (proposer.round, proposer.full) = ((roundSlot, plan), [])
+        (proposer.round, proposer.full, proposer.damaged) = ((roundSlot, plan), [], [])
         store(begin(round), of: proposer, call: CallID(.puts, roundSlot), &context)
         arm(proposer, slot)
     }

@@ -1,3 +1,4 @@
+import Consensus
 import PlantedBugs
 import Ring
 import Storage
@@ -22,6 +23,13 @@ struct Standing: Equatable, Sendable {
         guard let count = change.forgettings else { return false }
         if count > forgettings { effects.append(.storeHasForgotten(count)) }
         return count <= forgettings && !doubts(partition)
+    }
+}
+
+extension RegisterChange {
+    /// What a replica answers if this copy does not count.
+    var abstention: ExchangeAnswer {
+        forgettings == nil && !PlantedBug.damagedVoterIsSilent.isPlanted ? .lacksRecords : .abstains
     }
 }
 

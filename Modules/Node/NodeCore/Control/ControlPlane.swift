@@ -25,7 +25,7 @@ import WireFormat
 ///         ▼                                       ▼
 ///   BackgroundWork   runs the TransferMachines    ListingService
 ///
-///   ReapResponder, Commits, Eviction, RollbackRecovery, MemberNotices, SickWatch
+///   ReapResponder, Commits, Eviction, LossConsent, RollbackRecovery, MemberNotices, SickWatch
 /// ```
 /// Use it from one thread at a time.
 public final class ControlPlane: StateMachine {
@@ -212,6 +212,19 @@ public final class ControlPlane: StateMachine {
         guard exchange.configuration != cluster.configuration.ring, !exchange.membership.records.isEmpty else { return }
         cluster.foreignClaim.note(exchange.membership[target], at: now)
         settle(at: now, into: &effects)
+    }
+
+    /// Carries out an operator's word about lost data. Returns what the control plane knows of the loss, and whether
+    /// the driver has to drop the damaged keys of the store that `reader` reads.
+    package func handle(
+        loss action: StoreLoss.Action, of reader: ObjectReader, at now: Instant,
+        into effects: inout Effects<ControlEffect>
+    ) -> (loss: StoreLoss, dropsKeys: Bool) {
+        let consent: LossConsent = LossConsent(cluster: cluster, background: background, condition: condition)
+        if action == .acceptPartitions { consent.acceptPartitions(into: &effects) }
+        let dropsKeys: Bool = action == .acceptRecords && consent.acceptRecords(of: reader, at: now, into: &effects)
+        settle(at: now, into: &effects)
+        return (consent.loss(of: reader), dropsKeys)
     }
 
     /// What makes room in the store; `nil` unless the node expires values early.

@@ -70,6 +70,10 @@ struct DurableMembership {
         pending.advance(to: role)
     }
 
+    mutating func acceptLostPartitions() {
+        pending.acceptLostPartitions()
+    }
+
     /// Removes a member, whatever that risks.
     mutating func remove(_ member: NodeID) {
         pending.removeUnconditionally(member)

@@ -153,7 +153,7 @@ struct PageCoordination<Draft: ListingDraft> {
             let names = gap.missing.map(\.name).joined(separator: ", ")
             let skip = draft.advice(skipping: gap)
             return .storage(
-                "the key with the token \(gap.token) is damaged or unavailable at \(names); wait for its repair\(skip)",
+                "the key with the token \(gap.token) is damaged or unavailable at \(names); wait for its repair\(skip); toystore repair --lost lists such keys",
                 outcome: .notApplied)
         }
         return outstanding.isEmpty

@@ -82,6 +82,8 @@ public struct RepairStatus: Hashable, Sendable, Codable {
     public var members: [Report]
     /// The names of the members that have not reported, because they are down or run a release before 0.3.
     public var unreported: [String]
+    /// The answer to ``RepairRequest/loss``.
+    package var loss: StoreLoss?
 
     /// Combines the statistics of some members. A key that differs anywhere differs between each of its owners and
     /// another one, so every owner counts all divergent keys of a partition.
@@ -160,6 +162,8 @@ public struct RepairRequest: Hashable, Sendable, Codable {
     public var action: Action?
     /// Whether action and status concern only the node that is asked, instead of all members.
     public var local: Bool
+    /// What the node that is asked should do about lost data, in place of the action.
+    package var loss: StoreLoss.Action?
 
     /// Creates a request.
     public init(action: Action? = nil, local: Bool = false) {

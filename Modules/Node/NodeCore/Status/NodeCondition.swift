@@ -101,8 +101,7 @@ struct NodeCondition {
         }
         if progress.partitionsDamaged > 0 {
             text += "; \(Wording.count(progress.partitionsDamaged, "is damaged at its", "are damaged at their")) "
-            text += "holders: write the damaged keys again, restore a backup, "
-            text += "or start the damaged node with --accept-loss on"
+            text += "holders: see toystore repair --lost"
         }
         return text
     }

@@ -30,7 +30,7 @@ struct NodeProblems {
             problems += [
                 storage(of: name, failure, isHanging: isDiskHanging), damage(at: name, reader), reach(of: name),
                 service(of: name, acceptsWrites: acceptsWrites), catchUp, abstention(of: name), clock,
-                reaping(at: name, reader), missedWrites(at: name), pausedRepairs(at: name),
+                reaping(at: name, reader), missedWrites(at: name), pausedRepairs(at: name), lostPartitions,
             ]
         }
         return problems.compactMap(\.self)
@@ -52,6 +52,16 @@ struct NodeProblems {
             .catchup,
             "\(name) is fetching what it may have missed, and does not vote in atomic operations yet: "
                 + "run toystore wait before you stop another member")
+    }
+
+    /// It names no node, so that the status has it once.
+    private var lostPartitions: HealthProblem? {
+        guard let lost = cluster.view.ring.lostPartitions else { return nil }
+        return HealthProblem(
+            .damage,
+            "the data of \(Wording.count(lost.count, "partition")) was lost with removed members, and no restore points are "
+                + "made: toystore repair --lost names what is affected; restore the archive or a backup if you have one, "
+                + "and give up the rest with toystore repair --accept-loss")
     }
 
     private func missedWrites(at name: String) -> HealthProblem? {
@@ -138,8 +148,7 @@ struct NodeProblems {
         if machines.inbound.progress.partitionsDamaged > 0, !share.owned.subtracting(share.held).isEmpty {
             return HealthProblem(
                 .stuck,
-                "\(name) cannot get partitions that are damaged at their holders: write the damaged keys again, "
-                    + "restore a backup, or start the damaged node with --accept-loss on")
+                "\(name) cannot get partitions that are damaged at their holders: see toystore repair --lost")
         }
         if cluster.view.sick.hasSlowDisk(cluster.own) {
             return HealthProblem(

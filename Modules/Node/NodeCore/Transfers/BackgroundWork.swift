@@ -116,6 +116,12 @@ final class BackgroundWork {
         return work.task
     }
 
+    /// Has the store forget its loss, although no other holder could restore it.
+    func giveUpRepair(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        machines.giveUpRepair(at: now)
+        forgetLossIfRestored(into: &effects)
+    }
+
     func storeHasForgotten(_ count: UInt64, at now: Instant, into effects: inout Effects<ControlEffect>) {
         translate(machines.storeHasForgotten(count, at: now), of: .repair, at: now, into: &effects)
         forgetLossIfRestored(into: &effects)

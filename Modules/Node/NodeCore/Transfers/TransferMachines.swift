@@ -92,6 +92,8 @@ final class TransferMachines {
         repair.compareWithReturnedPeers(at: now) { !hints.behind.contains($0) }
     }
 
+    func giveUpRepair(at now: Instant) { inbound.giveUpRepair(at: now) }
+
     /// Begins to catch up again, unless that has begun since the store's count was reached. Returns the effects.
     func storeHasForgotten(_ count: UInt64, at now: Instant) -> [TransferEffect] {
         guard count > forgettings else { return [] }

@@ -63,9 +63,11 @@ package final class HostedGroups {
 
     func post(_ response: KeyResponse, client: UInt64) {
         let number = client ^ Self.callBit
-        guard let (call, group) = calls.removeValue(forKey: number),
-            let search = PageSearch(after: response, to: call, of: group)
-        else { return post(.stored(configuration.keys.result(of: response), call: number)) }
+        let result: StoreResult = configuration.keys.result(of: response)
+        guard let (call, group) = calls.removeValue(forKey: number) else { return post(.stored(result, call: number)) }
+        guard let search = PageSearch(after: response, to: call, of: group) else {
+            return post(.stored(result.mindingLoss(after: call, of: group, in: node.view.ring), call: number))
+        }
         node.inbox.emit(.search(search, call: number))
     }
 

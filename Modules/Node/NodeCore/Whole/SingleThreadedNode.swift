@@ -352,6 +352,17 @@ public final class SingleThreadedNode: StateMachine {
         handleInternalEvents(at: now, into: &effects)
     }
 
+    /// Carries out an operator's word about lost data.
+    package func handle(loss action: StoreLoss.Action, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        readClock(at: now)
+        if control.handle(loss: action, of: store.reader, at: now, into: &controlEffects).dropsKeys {
+            store.dropDamagedKeys(limit: StoreLoss.keyLimit)
+            if !store.isBatchEmpty { storage.submit(.commitOnly, .transfer(.inbound, .ignored), into: &inbox) }
+        }
+        executeControlEffects(at: now, into: &effects)
+        handleInternalEvents(at: now, into: &effects)
+    }
+
     /// Begins to move the cluster to a later role.
     package func advance(to role: ClusterRole, at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)

@@ -262,11 +262,28 @@ final class ControlRunner: @unchecked Sendable {
         statistics.problems = machine.problems(
             of: storage.reader, acceptsWrites: acceptsWrites, failure: storage.writeFailure,
             isDiskHanging: storage.disk.reading(at: Clock.now()).isHanging)
-        statistics.problems? += archiveProblems + hostProblems + (groups?.upkeep.problems ?? [])
+        // While any record may be missing, every group that was never used looks lost.
+        let upkeep: [HealthProblem] = storage.reader.mayLackRecords ? [] : groups?.upkeep.problems ?? []
+        statistics.problems? += archiveProblems + hostProblems + upkeep
         statistics.sharedSettings = sharedSettings
         statistics.freeBytes = freeBytes.map { UInt64($0) }
         statistics.diskBytes = storage.diskBytes.map { UInt64($0) }
         return statistics
+    }
+
+    /// Carries out an operator's word about lost data. The report may not show its effect yet.
+    func handle(loss action: StoreLoss.Action, _ completion: @escaping @Sendable (StoreLoss?) -> Void) {
+        let now: Instant = readClock()
+        let (known, dropsKeys) = machine.handle(loss: action, of: storage.reader, at: now, into: &effects)
+        carryOutEffects(at: now)
+        finishBatch()
+        if dropsKeys { storage.change { store, _ in store.dropDamagedKeys(limit: StoreLoss.keyLimit) } }
+        storage.runOnTaskThread { [reader = storage.reader] isOpen in
+            guard isOpen else { return completion(nil) }
+            var loss: StoreLoss = known
+            loss.add(damageOf: reader)
+            completion(loss)
+        }
     }
 
     /// Applies an operator's plan.

@@ -217,7 +217,9 @@ final class GroupDriver: @unchecked Sendable {
             case .key(let request):
                 shard.serve(request, via: .groups) { [control] response in
                     guard let search = PageSearch(after: response, to: call, of: group) else {
-                        return self.receive(.stored(keys.result(of: response), call: number))
+                        let result: StoreResult = keys.result(of: response)
+                            .mindingLoss(after: call, of: group, in: control.publishedView.withLock { $0.ring })
+                        return self.receive(.stored(result, call: number))
                     }
                     search.run(through: control) { self.receive(.stored($0, call: number)) }
                 }

@@ -49,7 +49,7 @@ extension ObservationLogger {
             logger.notice("lost records were given up: keys that are not found are absent from now on")
         case .mayLackRecords:
             logger.error(
-                "records may be lost: keys that are not found are answered as damaged until the other owners have sent their copies; if toystore status says that too few intact copies exist, restore a backup, or give up the records with --accept-loss on"
+                "records may be lost: keys that are not found are answered as damaged until the other owners have sent their copies; if toystore status says that too few intact copies exist, restore a backup, or give up the records with toystore repair --accept-loss"
             )
         }
     }

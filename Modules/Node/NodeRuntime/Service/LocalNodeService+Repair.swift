@@ -10,6 +10,13 @@ import WireFormat
 extension LocalNodeService {
     func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {
         onControlLoop {
+            if let action = request.loss {
+                return self.control.handle(loss: action) {
+                    var status: RepairStatus = RepairStatus(of: [], statistics: [:])
+                    status.loss = $0
+                    completion(status)
+                }
+            }
             if let command = request.action?.command {
                 self.control.handle(request.local ? .transfer(.directed(command)) : .repair(command))
                 self.control.finishBatch()

@@ -47,9 +47,9 @@ extension ExchangeAnswer {
         case .same: buffer.writeInteger(Tag.same.rawValue)
         case .differentView: buffer.writeInteger(Tag.differentView.rawValue)
         case .abstains: buffer.writeInteger(Tag.abstains.rawValue)
-        case .lacksRoom:
+        case .lacksRoom, .lacksRecords:
             buffer.writeInteger(Tag.abstains.rawValue)
-            buffer.writeExtension(.lacksRoom) { _ in }
+            buffer.writeExtension(self == .lacksRoom ? .lacksRoom : .lacksRecords) { _ in }
         case .copy(let object):
             buffer.writeInteger(Tag.copy.rawValue)
             object.encode(into: &buffer)
@@ -67,6 +67,7 @@ extension ExchangeAnswer {
         }
         try buffer.decodeExtensions("answer to an exchange") { (tag, _) throws(DecodingFailure) in
             if tag == .lacksRoom, self == .abstains { self = .lacksRoom }
+            if tag == .lacksRecords, self == .abstains { self = .lacksRecords }
         }
     }
 }

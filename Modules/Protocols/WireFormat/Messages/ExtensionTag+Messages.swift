@@ -77,4 +77,6 @@ extension ExtensionTag {
     static let evictAfter: ExtensionTag = ExtensionTag(rawValue: 37)
     /// In the answer of a replica that is busy, without content: it has replaced the write already.
     static let replaced: ExtensionTag = ExtensionTag(rawValue: 38)
+    /// In the answer of a replica that abstains, without content: its store has lost records of unknown keys.
+    static let lacksRecords: ExtensionTag = ExtensionTag(rawValue: 39)
 }

@@ -67,6 +67,21 @@ extension LogEngine {
         }
     }
 
+    /// Returns the first tokens of plain keys that are known to be damaged. O(objects) if any record is.
+    func openTokensWithKnownDamage(limit: Int) -> [UInt64] {
+        catalog.withLock { catalog in
+            guard catalog.damage.count > 0 else { return [] }
+            let kept: Set<UInt32> = Set(catalog.segments.filter(\.condition.keepsDamage).map(\.number))
+            var tokens: [UInt64] = []
+            catalog[.objects].walk(from: 0, after: nil, through: .max) { token, slot in
+                let isDamaged: Bool = catalog.damage.contains(slot.sequence) || kept.contains(slot.segment)
+                if isDamaged, !slot.isClosed, !slot.isDrop { tokens.append(token) }
+                return tokens.count < limit
+            }
+            return tokens
+        }
+    }
+
     /// Returns the hash of a token's only object, unless damage is known in its segment. Never touches the disk.
     func hash(ofSoundObjectAt token: UInt64) -> UInt64? {
         catalog.withLock { catalog in

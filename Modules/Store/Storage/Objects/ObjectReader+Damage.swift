@@ -1,3 +1,5 @@
+import StateMachines
+
 /// What handovers and the status need to know about damage.
 extension ObjectReader {
     /// Whether the disk failed to read a part of the log at the start. Only another start can find the records in it.
@@ -6,6 +8,23 @@ extension ObjectReader {
     /// Returns the entries of objects without those that are known to be damaged. Never touches the disk.
     package func withoutKnownDamage(_ entries: [IndexEntry]) -> [IndexEntry] {
         logEngine?.withoutKnownDamage(entries) ?? entries
+    }
+
+    /// Returns the first plain keys whose only records are known to be damaged, and still cannot be read.
+    package func damagedKeys(limit: Int) -> [IndexEntry] {
+        (logEngine?.openTokensWithKnownDamage(limit: limit) ?? []).compactMap { token in
+            let found: [IndexEntry] = entries(of: token)
+            // A bad sector may have become readable again.
+            guard found.count == 1, let records = try? engine.read(found, in: .objects), records[0] == nil else {
+                return nil
+            }
+            return found[0]
+        }
+    }
+
+    /// Returns the key of a damaged record, if it is intact or the start has found it out.
+    package func key(ofDamaged entry: IndexEntry) -> ByteBuffer? {
+        key(of: entry) ?? engine.recovery.lost.first { $0.space == .objects && $0.token == entry.token }?.key
     }
 
     /// Returns whether a token has one object, with a value, in a segment without known damage. Never touches the disk.

@@ -377,6 +377,15 @@ public final class ObjectStore {
         if remover.dropUnrestoredPages(in: &batch) || !wasComplete { mayHaveLostPages = true }
     }
 
+    /// Has the next commit drop the first plain keys whose records are damaged, because an operator has given them up.
+    package func dropDamagedKeys(limit: Int) {
+        for entry in reader.damagedKeys(limit: limit) where !remover.headTokens.contains(entry.token) {
+            // It may have had a vote.
+            reader.countForgetting()
+            batch.drop(unreadable: entry)
+        }
+    }
+
     /// Names the heads of groups, so that ``forgetLoss()`` takes none for a page if its key is damaged too.
     package func noteHeads(_ keys: [ByteBuffer]) {
         headKeys = keys

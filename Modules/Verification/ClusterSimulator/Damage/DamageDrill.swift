@@ -37,10 +37,13 @@ final class DamageDrill {
     private var hasLostDisk = false
     /// Whether the damage has hit a store's last records of generations, so that it cannot tell which values are young.
     private var hasLostGeneration = false
+    /// Whether the operator gives up what is lost with a command, and not with restarts and new writes.
+    private let usesCommand: Bool
     private var leaver: SimulatedHost?
     private var world: World { cluster.world }
 
-    init(seed: UInt64, tracer: ((String) -> Void)? = nil) {
+    init(seed: UInt64, usesCommand: Bool = false, tracer: ((String) -> Void)? = nil) {
+        self.usesCommand = usesCommand
         generator = SeededGenerator(seed: seed ^ 0xda_3a6e)
         var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
         options.isAsynchronous = generator.chance(1, in: 2)
@@ -232,6 +235,8 @@ final class DamageDrill {
             world.report("an operator follows the advice for the state \(first)")
             for damage in damages { damage.pass() }
             switch first {
+            case .damaged where usesCommand, .lost where usesCommand && !damages.allSatisfy(\.isFlip):
+                for (host, _) in states { world.operate(.acceptRecords, at: host) }
             case .damaged:
                 // Nothing restores a record from a quarantine.
                 for (index, key) in keys.enumerated() where !key.isIntact || hasLostGeneration && isQuarantined(key) {

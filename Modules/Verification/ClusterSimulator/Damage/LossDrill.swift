@@ -47,7 +47,7 @@ struct LossDrill {
             try cluster.loseRecords(of: [Self.database, group.name])
             // Damage in a large group waits for the next reader.
             for name in [Self.database, group.name] {
-                _ = execute(ScrubProgram.request(from: .init()).program, on: name)
+                _ = cluster.execute(ScrubProgram.request(from: .init()).program, on: name)
             }
             try awaitReports()
             // The alarm outlasts a restart, also once the stores have given up their damaged pages.
@@ -81,7 +81,7 @@ struct LossDrill {
     }
 
     private func clearDatabase() throws(Violation) {
-        for outcome in [step(.clear), command("SET a b"), command("KEYS *")] {
+        for outcome in [cluster.step(.clear, on: Self.database), command("SET a b"), command("KEYS *")] {
             if let failure = outcome.failure { throw Violation(.lossHasAWayOut, "the database fails: \(failure)") }
         }
     }
@@ -143,7 +143,7 @@ struct LossDrill {
             cluster.run(for: 5)
             var rows = 0
             for shard in 0..<cluster.nodes.limits.shardCount {
-                guard case .done(let output) = execute(ByteBuffer(), on: TableGroup.shard(shard).name),
+                guard case .done(let output) = cluster.execute(ByteBuffer(), on: TableGroup.shard(shard).name),
                     let number = try? Int(packed: output)
                 else { continue }
                 rows += cluster.nodes.censuses[number].rows
@@ -195,18 +195,7 @@ struct LossDrill {
         return outcome ?? .failure(.unknown(GroupFailure(.unavailable, "no outcome")))
     }
 
-    private func command(_ line: String) -> GroupOutcome { step(.call(.command(DatabaseClients.words(line)))) }
-
-    private func step(_ work: DatabaseStep.Work) -> GroupOutcome {
-        var program = ByteBuffer()
-        DatabaseStep(work, in: 0).encode(into: &program)
-        return execute(program, on: Self.database)
-    }
-
-    private func execute(_ program: ByteBuffer, on group: ByteBuffer) -> GroupOutcome {
-        var outcome: GroupOutcome?
-        cluster.perform(GroupRequest(program: program, isRead: true), on: group, at: 0) { outcome = $0 }
-        cluster.run(for: 60) { outcome != nil }
-        return outcome ?? .unknown(GroupFailure(.unavailable, "no outcome"))
+    private func command(_ line: String) -> GroupOutcome {
+        cluster.step(.call(.command(DatabaseClients.words(line))), on: Self.database)
     }
 }

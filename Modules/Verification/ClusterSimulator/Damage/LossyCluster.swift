@@ -4,6 +4,7 @@ import Hashing
 import Histories
 import NodeCore
 import Reaping
+import RedisCommands
 import Ring
 import RowGroups
 import StateMachines
@@ -11,7 +12,7 @@ import Storage
 import TableEngine
 import VirtualTime
 
-/// Three whole nodes with tables, databases and their upkeep, whose disks can all lose the same records.
+/// Whole nodes with tables, databases and their upkeep, whose disks can all lose the same records.
 final class LossyCluster: TableCluster {
     let scripted: ScriptedCluster
     /// The groups that streams may use.
@@ -39,7 +40,7 @@ final class LossyCluster: TableCluster {
     var now: Int64 { world.now }
     var tableNodes: [Int] { world.running }
 
-    func start() throws(Violation) {
+    func start(nodeCount: Int = 3) throws(Violation) {
         var limits = GroupLimits()
         limits.headBytes = 512
         limits.pageBytes = 512
@@ -49,7 +50,7 @@ final class LossyCluster: TableCluster {
             { program, rows throws(GroupFailure) in try self.interpret(program, on: rows, of: group) }
         }
         nodes.clockError.own = 0
-        try scripted.start(nodes: 3)
+        try scripted.start(nodes: nodeCount)
         upkeep.followPlacements()
     }
 
@@ -89,6 +90,20 @@ final class LossyCluster: TableCluster {
         }
         for host in world.hosts { try scripted.starting { try world.start(host) } }
         run(for: 15)
+    }
+
+    /// Runs a step of the first database, and waits for its outcome.
+    func step(_ work: DatabaseStep.Work, on database: ByteBuffer) -> GroupOutcome {
+        var program = ByteBuffer()
+        DatabaseStep(work, in: 0).encode(into: &program)
+        return execute(program, on: database)
+    }
+
+    func execute(_ program: ByteBuffer, on group: ByteBuffer) -> GroupOutcome {
+        var outcome: GroupOutcome?
+        perform(GroupRequest(program: program, isRead: true), on: group, at: world.running[0]) { outcome = $0 }
+        run(for: 60) { outcome != nil }
+        return outcome ?? .unknown(GroupFailure(.unavailable, "no outcome"))
     }
 
     func life(of node: Int) -> UInt32 { world.life(of: node) }

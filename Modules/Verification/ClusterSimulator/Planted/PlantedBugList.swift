@@ -218,6 +218,8 @@ enum PlantedBugList {
         ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),
         (.returningMember, [.waitIgnoresHints, .waitIgnoresComparison]),
+        (.lostPartition, [.lostPartitionsAreForgotten]),
+        (.unknownLoss, [.damagedVoterIsSilent]),
         (.largeGroup, [.deadPagesAreNotWeighed]),
         (.lastDisk, [.keptPagesAreDeleted, .topPageCountsAsWhole, .restartForgetsKeptState]),
         (

@@ -74,6 +74,10 @@ package enum Script: String, CaseIterable, Sendable {
     case emptyVolumes
     /// An operator waits for a member that has missed writes (``ReturnDrill``).
     case returningMember
+    /// An operator removes all holders of a database (``LostPartitionDrill``).
+    case lostPartition
+    /// Most members lose records of unknown keys, and an operator accepts that (``UnknownLossScript``).
+    case unknownLoss
     /// All members are far from each other, and then only one is (``DistanceDrill``).
     case distance
     /// Writes of one key overlap at different nodes, in the way that the seed chooses (``RaceScript``).
@@ -193,6 +197,11 @@ package enum Script: String, CaseIterable, Sendable {
         case .sickMember: SickMemberDrill(seed: seed).run()
         case .emptyVolumes: EmptyVolumeDrill(seed: seed).run()
         case .returningMember: ReturnDrill(seed: seed).run()
+        case .lostPartition: LostPartitionDrill(seed: seed).run()
+        case .unknownLoss:
+            ScriptedCluster(options: options, seed: seed).play(nodes: 3) { cluster throws(Violation) in
+                try UnknownLossScript(key: ScriptedKey(in: cluster), seed: seed).run()
+            }
         case .distance: DistanceDrill(seed: seed).run()
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
@@ -294,7 +303,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
             .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .emptyVolumes,
-            .returningMember:
+            .returningMember, .lostPartition, .unknownLoss:
             break
         }
     }

@@ -37,6 +37,12 @@ extension World {
         return request
     }
 
+    /// Sends an operator's word about lost data to the node of a host.
+    func operate(_ action: StoreLoss.Action, at host: SimulatedHost) {
+        report("an operator tells host \(host.index): \(action.rawValue)")
+        deliver(.loss(action), to: host, life: host.life)
+    }
+
     /// The merged memberships of all running nodes: a single node may have an old record of another.
     var mergedMembership: Membership? {
         var merged: Membership?

@@ -185,6 +185,9 @@ final class World {
             trace.note(18, at: host, now)
             trace.printer?("\(instant) host \(host.index) < \(event)")
             node.groups?.serve(event, at: instant, into: &effects)
+        case .loss(let action):
+            trace.note(20, at: host, now)
+            node.handle(loss: action, at: instant, into: &effects)
         case .role(let role):
             trace.note(19, at: host, now)
             node.advance(to: role, at: instant, into: &effects)

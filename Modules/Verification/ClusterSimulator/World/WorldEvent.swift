@@ -69,6 +69,8 @@ enum HostEvent {
     indirect case group(GroupEvent)
     /// A follower or a promotion asks for a later role.
     case role(ClusterRole)
+    /// An operator says what to do about lost data.
+    case loss(StoreLoss.Action)
     /// The node's timer is due, unless it was replaced.
     case timer(version: UInt32)
     /// The node commits to its disk.

@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# runs: release
+# Three of six members are removed with the last copies of a queue and of some shards. These fail, the check fails and
+# the archive stands still, until an operator has restored them and accepted the rest.
+# shellcheck source=Tests/BlackBox/lib/secure.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
+# shellcheck source=Tests/BlackBox/lib/three-kinds.sh
+source "$root/Tests/BlackBox/lib/three-kinds.sh"
+
+with_atomic_port=1
+cluster_options+=(--archive "$folder/archive" --archive-every 1s)
+start_cluster 6 0
+fill 1 100
+succeeds "$toystore" wait --archive --at-most 120s
+succeeds "$toystore" explain --atomic-db 0
+mapfile -t lost < <(grep ^replicas out | grep -oE 'n[1-6]')
+((${#lost[@]} == 3)) || fail "the database does not have three owners" out
+for index in 1 2 3 4 5 6; do
+    if [[ " ${lost[*]} " == *" n$index "* ]]; then kill_now "${pids[index]}"; else left=$index; fi
+done
+export TOYSTORE_NODE=127.0.0.1:${ports[left]}
+eventually "$toystore" remove "${lost[@]}" --force last-copy
+settle
+points=$(find archive/points -type f | wc -l)
+
+stop_node "$left" && restart "$left" "${cluster_options[@]}"
+settle
+prints '^-REFUSED.*no owner has' atomic "$left" 'LLEN jobs'
+refused 1 'partitions? was lost with removed members' "$toystore" status --check
+refused 1 'atomic database 0 has lost data' "$toystore" repair --lost
+grep -qE 'partitions? ha(s|ve) lost all earlier data' out || fail "the partitions are not named" out
+if grep -qE '^(shard|the catalogue) .*(orders|definitions)' out; then
+    dynamo "$left" Scan '{"TableName": "orders"}' >scanned 2>&1 && fail "a table that has lost a shard reads as whole" scanned
+fi
+(($(find archive/points -type f | wc -l) == points)) || fail "the archive has a point of the damaged cluster"
+echo "what was lost with three members does not pass for whole or empty"
+
+succeeds "$toystore" restore archive --atomic-db 0 --replace
+succeeds "$toystore" restore archive --table orders --replace --accept-loss
+succeeds "$toystore" restore archive --as-writes ''
+succeeds "$toystore" repair --accept-loss
+eventually has_all "$left" 100 100 100
+"$toystore" status --check >checked 2>&1
+grep -q adopt-archive checked && succeeds "$toystore" repair --adopt-archive "$folder/archive"
+is_whole
+succeeds "$toystore" wait --archive --at-most 120s
+echo "the archive brings everything back, and goes on once the loss is accepted"
