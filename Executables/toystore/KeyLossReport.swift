@@ -35,6 +35,7 @@ struct KeyLossReport: Encodable {
                 "\(Wording.count(lostPartitions.count, "partition has", "partitions have")) "
                     + "\(givenUp ? "given up" : "lost") all earlier data: \(numbers.joined(separator: ", "))"
                     + (numbers.count < lostPartitions.count ? ", …" : ""))
+            if !givenUp { lines.append("the databases and shards in these are listed even if they were never used") }
         }
         if !unreportedMembers.isEmpty {
             lines.append("not known: the plain keys of \(unreportedMembers.joined(separator: ", "))")

@@ -43,7 +43,8 @@ struct LossReport: Encodable {
     init(_ mode: TableRecovery.Mode, through links: MemberLinks, on console: Console) async throws {
         // A shard that was only behind shows no gap, so no index can be trusted.
         let rebuildsIndexes = mode != .survey
-        keys = KeyLossReport(try await KeyLoss(through: links))
+        let loss: KeyLoss = try await KeyLoss.examine(through: links, on: console)
+        keys = KeyLossReport(loss)
         guard mode != .survey || keys.membersLackingUnknownKeys.isEmpty else {
             // Until that loss is given up, groups cannot be read.
             (gaps, warnings, damagedAtomicDatabases, earlierStates, rebuilding, newStreams) = (
@@ -51,7 +52,7 @@ struct LossReport: Encodable {
             )
             return
         }
-        if mode != .survey, keys.hasRecords { try await KeyLoss.accept(.acceptRecords, through: links) }
+        if mode != .survey { try await loss.accept(.acceptRecords, through: links) }
         let recovery = try TableRecovery(links, on: console)
         var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []
@@ -68,7 +69,7 @@ struct LossReport: Encodable {
             if rebuildsIndexes { try await recovery.rebuildIndexes() }
             // Last, because the tables could no longer tell what they have lost.
             if mode != .survey, !keys.lostPartitions.isEmpty {
-                try await KeyLoss.accept(.acceptPartitions, through: links)
+                try await loss.accept(.acceptPartitions, through: links)
                 for number in damaged where try await !links.database(number).isDamaged() { emptied.append(number) }
             }
         } catch {
@@ -124,17 +125,19 @@ struct LossReport: Encodable {
 
     /// The ways out of what is still damaged, if anything is.
     var problem: String? {
-        var ways: [String] = damagedAtomicDatabases.map { number in
-            "Replace database \(number) with toystore restore DIR --atomic-db \(number) --replace, clear it with "
-                + "FLUSHDB, or keep what is left with toystore export and toystore import --replace."
+        var ways: [String] = keys.way.map { [$0] } ?? []
+        if let first = damagedAtomicDatabases.first {
+            let number: String = damagedAtomicDatabases.count == 1 ? "\(first)" : "N"
+            ways.append(
+                "Replace database \(number) with toystore restore PLACE --atomic-db \(number) --replace, clear it with "
+                    + "FLUSHDB, or keep what is left with toystore export and toystore import --replace.")
         }
-        if let way = keys.way { ways.insert(way, at: 0) }
         if gaps.contains(where: { !$0.givenUp && $0.log != nil }) {
             ways.append("No backup has the records of streams: give them up with toystore repair --accept-loss.")
         }
         if gaps.contains(where: { !$0.givenUp && $0.log == nil }) {
             ways.append(
-                "Replace the tables with toystore restore DIR --table NAME --replace, or keep what is left with "
+                "Replace the tables with toystore restore PLACE --table NAME --replace, or keep what is left with "
                     + "toystore repair --accept-loss.")
         }
         if gaps.contains(where: { !$0.givenUp && $0.keptBy != nil }) {

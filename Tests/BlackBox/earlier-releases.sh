@@ -140,6 +140,19 @@ goes_on 4
 stop "$pid"
 echo "a data directory and a backup with registers are read whole"
 
+# A membership that names lost partitions.
+data=$(mktemp -d -p "$folder") subject=lost-partitions
+tar -xzf "$root/Tests/EarlierReleases/lost-partitions.tar.gz" -C "$data" || exit 1
+open with-loss
+counts keys 11 || fail "$subject has lost further keys" "$folder/out"
+grep -q 'the data of 7 partitions was lost' "$folder/out" || fail "$subject has forgotten its loss" "$folder/out"
+run repair --accept-loss
+stop "$pid"
+open with-loss
+run status --check
+stop "$pid"
+echo "a data directory remembers its lost partitions until that is accepted"
+
 # The file `access` of format 1. Tokens do not depend on the secret, so any will do.
 data=$(mktemp -d -p "$folder")
 tar -xzf "$root/Tests/EarlierReleases/access.tar.gz" -C "$data" || exit 1

@@ -21,8 +21,11 @@ stop_node 1
 write first 2
 stop_node 2 && stop_node 3
 restart 1
-for index in 2 3; do start_empty "$index" "${seed[@]}" --replace "n$index" --expect 3; done
+for index in 2 3; do start_empty "$index" "${seed[@]}" --replace "n$index" --expect 2; done
 for index in 2 3; do says "n$index" 'only be on the disks of n2, n3; .* toystore remove n2 n3' 60; done
+# Two nodes that could form a cluster would take less time for that.
+sleep 3
+grep "create the cluster" n2.log n3.log && fail "the nodes that wait form another cluster"
 is_ready 2 && fail "a node that waits is ready"
 for index in 2 3; do stop_node "$index" && restart "$index"; done
 settle

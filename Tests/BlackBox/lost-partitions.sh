@@ -32,6 +32,7 @@ grep -qE 'partitions? ha(s|ve) lost all earlier data' out || fail "the partition
 if grep -qE '^(shard|the catalogue) .*(orders|definitions)' out; then
     dynamo "$left" Scan '{"TableName": "orders"}' >scanned 2>&1 && fail "a table that has lost a shard reads as whole" scanned
 fi
+refused 3 'lost with removed members' "$toystore" backup nightly
 (($(find archive/points -type f | wc -l) == points)) || fail "the archive has a point of the damaged cluster"
 echo "what was lost with three members does not pass for whole or empty"
 

@@ -31,6 +31,16 @@ is_whole
 succeeds has_all 1 20 20 20
 echo "a key with a damaged name is listed, left out of an export, and given up"
 
+for value in replaced-value current-value; do succeeds "$toystore" put plain1 "$value"; done
+stop_node 1
+overwrite replaced-value 0 R
+restart 1
+says n1 '^ready ' 60
+refused 3 'toystore repair --lost' "$toystore" backup refused
+succeeds "$toystore" repair --lost
+is_whole
+echo "damage in a replaced value blocks backups only until the log is examined"
+
 for key in second third fourth; do succeeds "$toystore" put "$key" value; done
 kill_now "${pids[1]}"
 overwrite second -30 xxxxxxxxxxxxxxxxxxxxxxxx

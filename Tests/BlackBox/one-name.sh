@@ -15,10 +15,11 @@ ip link add bridge0 type bridge && ip address add 10.77.0.254/24 dev bridge0 && 
 # on INDEX COMMAND…: replaces this shell by a command on a host.
 on() { exec nsenter --net="$folder/host$1" "${@:2}"; }
 for index in 1 2 3 4; do
-    touch "$folder/host$index" && unshare --net="$folder/host$index" true &&
-        ip link add "port$index" master bridge0 up type veth peer name eth0 netns "$folder/host$index" &&
-        (on "$index" sh -c "ip address add 10.77.0.$index/24 dev eth0 && ip link set eth0 up && ip link set lo up") ||
-        fail "a host cannot be made"
+    {
+        touch "$folder/host$index" && unshare --net="$folder/host$index" true &&
+            ip link add "port$index" master bridge0 up type veth peer name eth0 netns "$folder/host$index" &&
+            (on "$index" sh -c "ip address add 10.77.0.$index/24 dev eth0 && ip link set eth0 up && ip link set lo up")
+    } || fail "a host cannot be made"
 done
 trap 'umount -l "$folder"/host[1-4]; clean_up' EXIT
 for index in 1 2 3 4; do

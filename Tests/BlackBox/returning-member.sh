@@ -12,7 +12,7 @@ succeeds curl -sSf -m 120 -X PUT --data @value "$(url 1 '/v1/kv/missed[1-1500]')
 restart 3 "${cluster_options[@]}"
 says n3 '^ready ' 60
 succeeds curl -sSf -m 5 "$(url 3 /readyz)"
-refused 1 'may have writes that n3 missed' "$toystore" status --check
+for gate in --check --can-stop; do refused 1 'may have writes that n3 missed' "$toystore" status "$gate"; done
 
 (while curl -sf -m 10 -X PUT --data value "$(url 2 '/v1/kv/steady[1-20]')"; do sleep 0.02; done) &
 started+=("$!")

@@ -28,7 +28,7 @@ import Testing
         enrolled.enroll(member(own, name, isNew: true))
         switch replacement.outcome(for: own, in: enrolled, ring, running: Set(running.map(id) + [own])) {
         case .takePlace(let old, let result): return "\(old.name) is \(result[old.id]?.effectiveState ?? .up)"
-        case .wait(let reason): return "waits: \(reason)"
+        case .wait(let reason, _): return "waits: \(reason)"
         case .refuse(let reason): return "refuses: \(reason)"
         }
     }
@@ -41,6 +41,29 @@ import Testing
         unrestored.apply(.remove(id(2)))
         unrestored.enroll(member(id(5), "n2", isNew: true))
         #expect(start("n3", replacing: "n3", in: unrestored, running: [1, 5]).hasSuffix("toystore remove n3"))
+    }
+
+    @Test func `a node that has waited for a member goes on waiting if an operator removes only that one`() throws {
+        var membership = three
+        membership.apply(.remove(id(2)))
+        let replacement = try #require(Replacement(of: "n3", by: "n3", isInMemory: false, in: membership))
+        membership.enroll(member(own, "n3", isNew: true))
+        let outcome = replacement.outcome(for: own, in: membership, ring, running: [id(1), own], awaited: [id(2)])
+        guard case .wait(let reason, let awaited) = outcome else { throw CancellationError() }
+        #expect(reason.hasSuffix("toystore remove n3") && awaited == [id(2), id(3)])
+    }
+
+    @Test func `replacements without disks do not hold each other back`() throws {
+        var merged = three
+        for number in UInt64(2)...3 {
+            let (name, new) = ("n\(number)", id(number + 10))
+            var membership = three
+            let replacement = try #require(Replacement(of: name, by: name, isInMemory: true, in: membership))
+            membership.enroll(member(new, name, isNew: true))
+            let outcome = replacement.outcome(for: new, in: membership, ring, running: [id(1), new])
+            if case .takePlace(_, let result) = outcome { merged.merge(result) }
+        }
+        #expect(merged.records.count == 5 && merged.conflicts.isEmpty)
     }
 
     @Test func `a node without a disk does not wait for its predecessor's`() {

@@ -91,7 +91,9 @@ import Testing
         #expect(try both([.remove(id[1])], [.remove(id[2])], to: cluster("aaaaa")).conflicts.isEmpty)
         let merged = try both([.remove(id[1])], [.remove(id[2])], to: upgraded(cluster("aaaaa")))
         #expect(merged.conflicts == id[1...2].map { .removalHeldBack($0) })
-        #expect(try apply([.remove(id[1])], to: merged).conflicts.isEmpty)
+        let insisted = try apply([.remove(id[1])], to: merged)
+        #expect(insisted.conflicts == [.removalHeldBack(id[2])], "the other disk may still have the writes")
+        #expect(try apply([.remove(id[2])], to: insisted).conflicts.isEmpty)
         var restored = merged
         for member in id[3...4] { restored.amend(member) { $0.holdings = .all(of: 64) } }
         #expect(restored.conflicts.isEmpty)
@@ -110,6 +112,12 @@ import Testing
         var lost = try apply(removals, to: start, risks: [.lastCopy])
         let common = start.records.prefix(3).reduce(PartitionSet.all(of: 64)) { $0.intersection($1.holdings) }
         lost.amend(id[4]) { $0.holdings = .all(of: 64) }
+        var later = lost
+        for number in UInt64(100)..<400 {
+            later.enroll(makeMember(makeID(number), state: .joining))
+            later.apply(.remove(makeID(number)))
+        }
+        #expect(later[makeID(100)] == nil && later.lostPartitions(of: 64) == common, "a loss outlasts generations")
         var accepted = lost
         accepted.acceptLostPartitions()
         #expect(lost.lostPartitions(of: 64) == common && accepted.lostPartitions(of: 64) == nil)

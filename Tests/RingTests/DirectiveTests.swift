@@ -85,6 +85,19 @@ import Testing
         }
     }
 
+    @Test func `losses merge in any order, and the measure grows with each change`() {
+        let sets = [[0], [1], [0, 1]].map { indices in
+            PartitionSet.all(of: 64).filtered { indices.contains(Int($0.index)) }
+        }
+        let all: [PartitionLoss] = [.none, .accepted, .unaccepted(.all(of: 2))] + sets.map(PartitionLoss.unaccepted)
+        #expect(all[3].merged(with: all[4]) == all[5])
+        for (first, second) in all.flatMap({ first in all.map { (first, $0) } }) {
+            let merged = first.merged(with: second)
+            #expect(merged == second.merged(with: first) && (merged == first || merged.measure > first.measure))
+            #expect(all.allSatisfy { merged.merged(with: $0) == first.merged(with: second.merged(with: $0)) })
+        }
+    }
+
     @Test func `a loss has one encoding, which only a removal can have`() throws {
         var directive = Directive(epoch: 1, kind: .remove, weight: nil)
         let forms: [(PartitionLoss, [UInt8])] = [

@@ -229,7 +229,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             }
             return
         }
-        if case .comparing(let since) = peers[index].absence, since <= comparison.began {
+        if case .comparing(let since) = peers[index].absence, since <= comparison.began, !isPaused || remaining == 0 {
             peers[index].absence = .compared
         }
         peers[index].failures = 0

@@ -16,7 +16,7 @@ package enum ClusterHealth {
         var all = members.flatMap(reports(of:))
         if let down = status.silentMembers {
             // The other members would repeat it.
-            all.removeAll { [.unreachable, .behind].contains(HealthProblem.Kind(rawValue: $0.kind)) }
+            all.removeAll { [.unreachable, .catchup].contains(HealthProblem.Kind(rawValue: $0.kind)) }
             all.append(HealthProblem(.unreachable, down))
         } else if expectsAnswers, let late = status.absentMembers {
             all.append(HealthProblem(.unreachable, late))

@@ -3,7 +3,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
     /// The kinds that this release reports, the most urgent first.
     package enum Kind: String, CaseIterable, Sendable {
         case split, quorum, storage, damage, access, clock, unreachable, unready, stuck, upkeep, repair, reaping,
-            quarantine, moving, catchup, behind, archive, standby, room, trigger
+            quarantine, moving, catchup, archive, standby, room, trigger
     }
 
     /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.
@@ -22,7 +22,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
     }
 
     /// Whether `toystore wait` waits for its end.
-    package var isAwaited: Bool { [Kind.unready, .catchup, .behind].contains { $0.rawValue == kind } }
+    package var isAwaited: Bool { [Kind.unready, .catchup].contains { $0.rawValue == kind } }
 
     /// Creates the problem of a trigger, from a sentence without its subject.
     package init(ofTrigger name: String, of table: String, _ predicate: String) {

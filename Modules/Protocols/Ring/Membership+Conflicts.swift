@@ -73,26 +73,21 @@ extension Membership {
         return removed.filter { !records[$0].holdings.subtracting(held).isEmpty }
     }
 
-    /// Returns the members that should be removed, but together are most holders of a partition, so that they may have
-    /// an acknowledged write that no other has. O(partitions × members) if several removals guard against that.
+    /// Returns the members that should be removed, but hold a partition of which too few other holders remain to have
+    /// every acknowledged write.
     private static func quorumHolders(of guarded: [Int], among records: [Member]) -> [Int] {
         if PlantedBug.concurrentRemovalsLoseQuorum.isPlanted { return [] }
-        let removed: [Int] = guarded.filter {
-            records[$0].directive.kind == .remove && records[$0].directive.safeguard.value.holders != nil
-        }
-        guard removed.count > 1 else { return [] }
+        func needed(_ index: Int) -> Int { records[index].directive.safeguard.value.holders ?? 0 }
+        let removed: [Int] = guarded.filter { records[$0].directive.kind == .remove && needed($0) > 1 }
+        guard let first = removed.first, let most = removed.map(needed).max() else { return [] }
         let remaining: [Member] = records.filter { $0.directive.kind != .remove }
-        guard Capabilities.guardedQuorums.refusal(by: remaining) == nil else { return [] }
-        let count: Int = records[removed[0]].holdings.capacity
-        let (staying, going) = (
-            Holders(remaining, partitions: count), Holders(removed.map { records[$0] }, partitions: count)
-        )
-        return removed.filter { index in
-            let needed: Int = records[index].directive.safeguard.value.holders ?? 0
-            return records[index].holdings.capacity == count
-                && records[index].holdings.contains { (partition: PartitionID) -> Bool in
-                    staying[Int(partition.index)].count < min(needed, going[Int(partition.index)].count)
-                }
+        // At each index, the partitions with more remaining holders than that.
+        var held: [PartitionSet] = Array(repeating: .none(of: records[first].holdings.capacity), count: most)
+        for record in remaining {
+            for count in (1..<most).reversed() { held[count].formUnion(held[count - 1].intersection(record.holdings)) }
+            held[0].formUnion(record.holdings)
         }
+        let found: [Int] = removed.filter { !records[$0].holdings.subtracting(held[needed($0) - 1]).isEmpty }
+        return found.isEmpty || Capabilities.guardedQuorums.refusal(by: remaining) == nil ? found : []
     }
 }

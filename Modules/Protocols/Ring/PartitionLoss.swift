@@ -12,12 +12,13 @@ enum PartitionLoss: Hashable, Sendable {
 
     var partitions: PartitionSet? { if case .unaccepted(let partitions) = self { partitions } else { nil } }
 
-    /// A number that grows with every merge that changes the loss. Less than 2^34.
+    /// A number that grows with every merge that changes the loss. Less than what a dropped record adds to an epoch.
     var measure: UInt64 {
         switch self {
         case .none: 0
-        case .unaccepted(let partitions): UInt64(partitions.capacity) << 16 + UInt64(partitions.count)
-        case .accepted: 1 << 33
+        case .unaccepted(let partitions):
+            UInt64(partitions.capacity.trailingZeroBitCount) << 17 + UInt64(partitions.count)
+        case .accepted: 1 << 22
         }
     }
 

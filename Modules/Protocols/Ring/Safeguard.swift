@@ -11,7 +11,7 @@ struct Safeguard: Hashable, Sendable {
     /// The departure takes effect whatever remains.
     static let unconditional = Safeguard(members: 0, zones: 0)
 
-    /// The holders of each partition that a removal has to leave, if it outnumbers them together with other removals.
+    /// The holders of each partition that a removal has to leave, so that one of them has each acknowledged write.
     /// Such a safeguard has this number as its `members`, and no zones. Release 0.7 keeps one holder for it.
     var holders: Int? { members > 0 && zones == 0 ? Int(members) : nil }
 

@@ -7,32 +7,41 @@ import StateMachines
 /// What the members report of plain keys that are damaged or lost.
 package struct KeyLoss {
     private static let patience: Duration = .seconds(60)
+    /// Members do not announce that they have stored a change, or that a repair has ended.
+    private static let pause: Duration = .milliseconds(250)
 
     /// The reports, in the order of the members' names.
     package private(set) var members: [(name: String, loss: StoreLoss)] = []
-    /// The members that have not reported: they are down, or run release 0.7.
+    /// The members that have not reported: they are down, run release 0.7, or answer only administrators.
     package private(set) var unreported: [String] = []
 
     /// Asks all members, which first carry out the action.
     package init(_ action: StoreLoss.Action = .list, through links: MemberLinks) async throws(ClientFailure) {
-        var request: RepairRequest = RepairRequest(local: true)
-        request.loss = action
-        for member in links.cluster.membership.records.sorted(by: { $0.name < $1.name })
-        where member.effectiveState.isInRing {
-            do throws(ClientFailure) {
-                let client: ToystoreClient = try links.client(of: member.id, in: links.cluster)
-                let json: ByteBuffer = try await client.repair(ByteBuffer(string: request.json))
-                let status: RepairStatus? = try? NodeJSON.decode(RepairStatus.self, from: json)
-                if let loss = status?.loss {
-                    members.append((member.name, loss))
-                } else {
-                    unreported.append(member.name)
-                }
-            } catch {
-                // A reader of tables may look for their losses.
-                guard !error.isDenied || action == .list else { throw error }
+        for member in Self.members(of: links) {
+            if let loss = try await Self.ask(member.id, to: action, through: links) {
+                members.append((member.name, loss))
+            } else {
                 unreported.append(member.name)
             }
+        }
+    }
+
+    /// Has all members read their logs, and returns what is damaged once they have restored what they can.
+    package static func examine(through links: MemberLinks, on console: Console) async throws -> KeyLoss {
+        var progress: BulkProgress = BulkProgress(on: console)
+        defer { progress.clear() }
+        for member in members(of: links) {
+            var position: UInt64? = 0
+            while let from = position {
+                progress.show("\(member.name) reads segment \(from >> 32) of its log", part: nil)
+                position = try await ask(member.id, to: .examine, from: from, through: links)?.next
+            }
+        }
+        let deadline: ContinuousClock.Instant = .now + patience
+        while true {
+            let found: KeyLoss = try await KeyLoss(through: links)
+            guard found.members.contains(where: \.loss.isChanging), .now < deadline else { return found }
+            try await Task.sleep(for: pause)
         }
     }
 
@@ -48,20 +57,43 @@ package struct KeyLoss {
     /// The members that have lost records of unknown keys.
     package var lackingUnknownKeys: [String] { members.filter(\.loss.lacksUnknownKeys).map(\.name) }
 
-    /// Has all members give up what they report, and returns once none does any more.
-    package static func accept(_ action: StoreLoss.Action, through links: MemberLinks) async throws {
-        let deadline: ContinuousClock.Instant = .now + patience
-        while true {
-            let left = try await KeyLoss(action, through: links).members.filter {
-                action == .acceptPartitions ? !$0.loss.partitions.isEmpty : $0.loss.hasRecords
-            }
-            guard let first = left.first else { return }
+    /// Has the members give up what they have reported, and returns once each of them has said that it is gone.
+    package func accept(_ action: StoreLoss.Action, through links: MemberLinks) async throws {
+        func isOpen(_ loss: StoreLoss) -> Bool {
+            action == .acceptPartitions ? !loss.partitions.isEmpty : loss.hasRecords
+        }
+        let concerned: [String] = members.filter { isOpen($0.loss) }.map(\.name)
+        let deadline: ContinuousClock.Instant = .now + Self.patience
+        while !concerned.isEmpty {
+            let later: KeyLoss = try await KeyLoss(action, through: links)
+            let open: [(name: String, reason: String)] =
+                later.members.filter { isOpen($0.loss) }.map { ($0.name, $0.loss.obstacle ?? "see toystore status") }
+                + later.unreported.filter(concerned.contains).map { ($0, "it does not answer") }
+            guard let first = open.first else { return }
             guard .now < deadline else {
-                let reason: String = first.loss.obstacle ?? "see toystore status --check"
-                throw CommandFailure(.cannotServe, "\(first.name) has not given up what it has lost: \(reason).")
+                throw CommandFailure(.cannotServe, "\(first.name) has not given up what it has lost: \(first.reason).")
             }
-            // Members do not announce that they have stored the change, or that a repair has ended.
-            try await Task.sleep(for: .milliseconds(250))
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    private static func members(of links: MemberLinks) -> [Member] {
+        links.cluster.membership.records.filter(\.effectiveState.isInRing).sorted { $0.name < $1.name }
+    }
+
+    private static func ask(
+        _ member: NodeID, to action: StoreLoss.Action, from position: UInt64? = nil, through links: MemberLinks
+    ) async throws(ClientFailure) -> StoreLoss? {
+        var request: RepairRequest = RepairRequest(local: true)
+        (request.loss, request.position) = (action, position)
+        do throws(ClientFailure) {
+            let client: ToystoreClient = try links.client(of: member, in: links.cluster)
+            let json: ByteBuffer = try await client.repair(ByteBuffer(string: request.json))
+            return (try? NodeJSON.decode(RepairStatus.self, from: json))?.loss
+        } catch {
+            // A reader of tables may look for their losses.
+            guard !error.isDenied || action == .list || action == .examine else { throw error }
+            return nil
         }
     }
 }

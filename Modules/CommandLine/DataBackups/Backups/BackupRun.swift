@@ -1,5 +1,6 @@
 import Backup
 import CommandSupport
+import Ring
 import StateMachines
 
 /// Carries out the steps of a ``BackupSession``, and keeps its snapshots meanwhile.
@@ -28,6 +29,15 @@ package struct BackupRun: Sendable {
 
     /// Makes the backup. If the task is cancelled, it commits nothing, and still releases the snapshots.
     package mutating func run(on console: Console) async throws -> BackupReport {
+        // It would take the place of an earlier backup that still has those keys.
+        guard isPartial || links.cluster.makeRing().lostPartitions == nil else {
+            throw CommandFailure(
+                .cannotServe,
+                """
+                the backup would lack the partitions that were lost with removed members. toystore repair --lost \
+                says how to bring them back, or to give them up. Or accept such a backup with --partial.
+                """)
+        }
         let result: Result<BackupReport, any Error>
         do {
             result = .success(try await carryOutSteps(on: console))
@@ -170,7 +180,7 @@ package struct BackupRun: Sendable {
             ? "a majority of the holders of \(shortfall.partitionCount) partitions" : "a sound copy of the member"
         var advice = shortfall.hasMembers ? ", or accept such a backup with --partial." : "."
         if shortfall.hasDamage {
-            advice += " Members repair damage once a read or the scrub has met it: see toystore repair."
+            advice += " toystore repair --lost has the members find their damage, and repair what they can."
         }
         return CommandFailure(
             .cannotServe,

@@ -210,7 +210,7 @@ public final class ControlPlane: StateMachine {
         of target: NodeID, in exchange: MembershipExchange, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         guard exchange.configuration != cluster.configuration.ring, !exchange.membership.records.isEmpty else { return }
-        cluster.foreignClaim.note(exchange.membership[target], at: now)
+        cluster.foreignClaim.noteCall(of: target, in: exchange.membership, at: now)
         settle(at: now, into: &effects)
     }
 

@@ -8,22 +8,25 @@ struct ForeignClaim {
     /// The other cluster calls its missing members every few seconds, unless it has stopped.
     private static let duration: Duration = .seconds(60)
 
-    private var name: String?
+    private var member: Member?
     private(set) var nextDeadline: Instant?
 
     /// What has happened and what to do, in a sentence without its subject; `nil` if nobody claims this node.
     var explanation: String? {
-        name.map {
+        (member?.name).map {
             "is called as the member \($0) of another cluster with the same name, and has none of that one's data: "
                 + "stop it, and start it with the disk of \($0); if that is lost, move its data directory away, and "
                 + "start it with --seed and --replace \($0); if the two clusters are meant, remove \($0) from the other"
         }
     }
 
-    /// Notes the other cluster's record of the member that it has called.
-    mutating func note(_ member: Member?, at now: Instant) {
-        name = member.flatMap { $0.effectiveState.isInRing ? $0.name : nil }
-        nextDeadline = name.map { _ in now.advanced(by: Self.duration) }
+    /// Notes the membership of the other cluster, which has called a member here. It calls removed ones too.
+    mutating func noteCall(of target: NodeID, in membership: Membership, at now: Instant) {
+        if let called = membership[target], called.effectiveState.isInRing {
+            (member, nextDeadline) = (called, now.advanced(by: Self.duration))
+        } else if member?.id == target {
+            self = ForeignClaim()
+        }
     }
 
     mutating func expire(at now: Instant) {

@@ -13,6 +13,7 @@ struct LossConsent {
     func loss(of reader: ObjectReader) -> StoreLoss {
         var loss: StoreLoss = StoreLoss()
         loss.obstacle = obstacle(of: reader)
+        loss.isChanging = condition.damage(of: reader) == .restoring && downHolders.isEmpty
         loss.partitions = cluster.view.ring.lostPartitions?.map { Int($0.index) } ?? []
         return loss
     }
@@ -32,9 +33,10 @@ struct LossConsent {
     private func obstacle(of reader: ObjectReader) -> String? {
         guard let state = condition.damage(of: reader) else { return nil }
         guard state == .lost || state == .damaged else { return state.explanation(of: "it") }
-        let down: [Member] = cluster.view.ring.members.filter {
-            !$0.holdings.isEmpty && !cluster.view.isReachable($0.id)
-        }
-        return Wording.unreachable(down.map(\.name))
+        return Wording.unreachable(downHolders.map(\.name))
+    }
+
+    private var downHolders: [Member] {
+        cluster.view.ring.members.filter { !$0.holdings.isEmpty && !cluster.view.isReachable($0.id) }
     }
 }

@@ -16,7 +16,8 @@ extension ClusterView {
     }
 
     /// Returns those of some groups that this node runs, with the boot IDs of their replicas. A removal changes the
-    /// replicas, and `--accept-loss` takes a start, so these change whenever copies may have been given up.
+    /// replicas, and `--accept-loss on` takes a start, so these change when copies may have been given up. The command
+    /// that accepts a loss reads all groups itself.
     package func placements(of groups: [ByteBuffer]) -> [ByteBuffer: [UInt64]] {
         groups.reduce(into: [:]) { placements, group in
             let head = GroupKeys.standard.head(of: group)

@@ -164,6 +164,8 @@ public struct RepairRequest: Hashable, Sendable, Codable {
     public var local: Bool
     /// What the node that is asked should do about lost data, in place of the action.
     package var loss: StoreLoss.Action?
+    /// The ``StoreLoss/next`` of the previous step of an examination.
+    package var position: UInt64?
 
     /// Creates a request.
     public init(action: Action? = nil, local: Bool = false) {

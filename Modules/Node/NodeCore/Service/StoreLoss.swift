@@ -6,6 +6,8 @@ package struct StoreLoss: Hashable, Sendable, Codable {
     /// What an operator wants of a member.
     package enum Action: String, Sendable, Codable {
         case list
+        /// Reads a part of the log, from ``RepairRequest/position`` on.
+        case examine
         /// Gives up the records that the other owners could not restore.
         case acceptRecords = "accept-records"
         /// Gives up the partitions whose last holders were removed, for the whole cluster.
@@ -32,11 +34,17 @@ package struct StoreLoss: Hashable, Sendable, Codable {
     /// The partitions whose last holders were removed.
     package var partitions: [Int] = []
 
+    /// Whether it is still finding out what is damaged, or restoring that from the other owners.
+    package var isChanging: Bool = false
+    /// Where the examination of its log goes on; absent at the end.
+    package var next: UInt64?
+
     /// Whether the member's store has anything to give up.
     package var hasRecords: Bool { lacksUnknownKeys || !keys.isEmpty }
 
     /// Adds what a store has. It reads the disk, and takes O(objects) if any is damaged.
     package mutating func add(damageOf reader: ObjectReader) {
+        isChanging = isChanging || LogExamination(of: reader)?.awaitsCompaction == true
         lacksUnknownKeys = reader.mayLackRecords
         keys = reader.damagedKeys(limit: Self.keyLimit).map { entry in
             Key(token: "\(entry.token)", name: reader.key(ofDamaged: entry).map { Array($0.readableBytesView) })

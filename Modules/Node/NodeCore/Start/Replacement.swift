@@ -10,8 +10,8 @@ package struct Replacement {
     package enum Outcome {
         /// Begin with this membership, in which the node has the member's place.
         case takePlace(of: Member, Membership)
-        /// Ask again later, and log this sentence.
-        case wait(String)
+        /// Log this sentence, and ask again later, with these members as `awaited`.
+        case wait(String, for: Set<NodeID>)
         /// Do not start, and log this sentence.
         case refuse(String)
     }
@@ -33,8 +33,12 @@ package struct Replacement {
     }
 
     /// Returns what a node does whose record is in `membership`, while these members are running.
+    ///
+    /// - Parameter awaited: The members for which it has waited. If an operator has removed one, the replaced member's
+    ///   disk may be the last one with some write, although a smaller cluster would not show that.
     package func outcome(
-        for node: NodeID, in membership: Membership, _ ring: RingConfiguration, running: Set<NodeID>
+        for node: NodeID, in membership: Membership, _ ring: RingConfiguration, running: Set<NodeID>,
+        awaited: Set<NodeID> = []
     ) -> Outcome {
         let change: MembershipChange
         let plan: MembershipPlan
@@ -54,11 +58,14 @@ package struct Replacement {
             return .refuse("--replace \(text) may be left over: \(sign)")
         }
         let isGuarded: Bool = !isDataGone && !PlantedBug.replacementGivesUpQuorum.isPlanted
-        guard plan.risks[.lastCopy] == nil, plan.partitionsAtRisk == 0 || !isGuarded else {
+        let givenUp: Set<NodeID> = awaited.filter { membership[$0]?.effectiveState == .removed }
+        let isAtRisk: Bool = plan.partitionsAtRisk > 0 || !givenUp.isEmpty && !running.contains(member.id)
+        guard plan.risks[.lastCopy] == nil, !isAtRisk || !isGuarded else {
             let down: [Member] = membership.records.filter {
                 $0.effectiveState.isInRing && !$0.holdings.isEmpty && !running.contains($0.id)
             }
-            return .wait(Self.advice(replacing: member, down: down.map(\.name).sorted()))
+            return .wait(
+                Self.advice(replacing: member, down: down.map(\.name).sorted()), for: givenUp.union(down.map(\.id)))
         }
         var result: Membership = plan.result
         if isDataGone { result.insist(onRemovalOf: member.id) }

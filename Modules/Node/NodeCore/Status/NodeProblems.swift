@@ -68,7 +68,7 @@ struct NodeProblems {
         let behind: [NodeID] = machines.membersBehind.filter { cluster.view.ring.index(of: $0) != nil }
         guard !behind.isEmpty else { return nil }
         return HealthProblem(
-            .behind,
+            .catchup,
             "\(name) may have writes that \(names(of: behind)) missed: run toystore wait before you stop another member"
         )
     }

@@ -272,7 +272,9 @@ final class ControlRunner: @unchecked Sendable {
     }
 
     /// Carries out an operator's word about lost data. The report may not show its effect yet.
-    func handle(loss action: StoreLoss.Action, _ completion: @escaping @Sendable (StoreLoss?) -> Void) {
+    func handle(
+        loss action: StoreLoss.Action, from position: UInt64, _ completion: @escaping @Sendable (StoreLoss?) -> Void
+    ) {
         let now: Instant = readClock()
         let (known, dropsKeys) = machine.handle(loss: action, of: storage.reader, at: now, into: &effects)
         carryOutEffects(at: now)
@@ -281,7 +283,12 @@ final class ControlRunner: @unchecked Sendable {
         storage.runOnTaskThread { [reader = storage.reader] isOpen in
             guard isOpen else { return completion(nil) }
             var loss: StoreLoss = known
-            loss.add(damageOf: reader)
+            do throws(StorageFailure) {
+                if action == .examine { loss.next = try LogExamination(of: reader)?.step(from: position) }
+            } catch {
+                return completion(nil)
+            }
+            if action != .examine { loss.add(damageOf: reader) }
             completion(loss)
         }
     }

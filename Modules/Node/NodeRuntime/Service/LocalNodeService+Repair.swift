@@ -11,7 +11,7 @@ extension LocalNodeService {
     func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {
         onControlLoop {
             if let action = request.loss {
-                return self.control.handle(loss: action) {
+                return self.control.handle(loss: action, from: request.position ?? 0) {
                     var status: RepairStatus = RepairStatus(of: [], statistics: [:])
                     status.loss = $0
                     completion(status)

@@ -7,18 +7,21 @@ extension NodeStartRunner {
     private static let patience: Duration = .seconds(15)
 
     /// Lets this new node take the place of a member (`--replace`). The others get the records of both together.
-    /// Otherwise this node would briefly own other partitions. Returns why the node has to wait instead, if it has.
+    /// Otherwise this node would briefly own other partitions. Returns `false` if the node has to wait instead.
     func carryOut(
-        _ replacement: Replacement, in membership: inout Membership, _ ring: RingConfiguration
-    ) async throws(StartFailure) -> String? {
+        _ replacement: Replacement, in membership: inout Membership, _ ring: RingConfiguration,
+        progress: inout StartProgress
+    ) async throws(StartFailure) -> Bool {
         let running: Set<NodeID> = try await findRunning(in: membership)
-        switch replacement.outcome(for: node, in: membership, ring, running: running) {
+        switch replacement.outcome(for: node, in: membership, ring, running: running, awaited: progress.awaited) {
         case .refuse(let reason): throw .configuration(reason)
-        case .wait(let reason): return reason
+        case .wait(let reason, let members):
+            progress.waitsForOperator(reason, about: members)
+            return false
         case .takePlace(let member, let result):
             observers.observe(.start(.replaces(member, isAlive: running.contains(member.id))))
             membership = result
-            return nil
+            return true
         }
     }
 

@@ -28,7 +28,7 @@ struct NodeStartRunner {
     /// belong to the same one. Waits for a seed for as long as ``NodeStart`` requires it.
     func run() async throws(StartFailure) -> (home: NodeHome, unconfirmedSeeds: [Endpoint]) {
         var start = NodeStart(configuration, directory: directory.path, contents: contents)
-        let formation = try makeFormationRunner()
+        var formation = try makeFormationRunner()
         var progress = StartProgress(observers: observers)
         while true {
             try await loopback?.check(seeds, role: "seed")
@@ -70,12 +70,13 @@ struct NodeStartRunner {
                 // another cluster. Then it goes on with those.
                 responder.setFormationRunner(nil)
                 let promised = formation?.followedClusterID ?? 0
-                if promised == 0 || promised == exchange.configuration.clusterID,
-                    let home = try await join(exchange, progress: &progress)
-                {
-                    return (home, open)
+                guard promised == 0 || promised == exchange.configuration.clusterID else {
+                    responder.setFormationRunner(formation)
+                    break
                 }
-                responder.setFormationRunner(formation)
+                if let home = try await join(exchange, progress: &progress) { return (home, open) }
+                // The cluster exists, so the nodes that wait for it must not create another.
+                (formation, start.expected) = (nil, nil)
             case .createClusterTogether:
                 progress.waits(for: .newNodes(formation?.obstacle ?? ""))
             case .wait(let problem):
@@ -141,8 +142,8 @@ struct NodeStartRunner {
                     "the cluster has no room for another member: its members, and the former ones whose places they have taken, are \(Membership.limit); let a member leave first"
                 )
             }
-            if let replaced, let reason = try await carryOut(replaced, in: &membership, exchange.configuration) {
-                progress.waitsForOperator(reason)
+            if let replaced, try await !carryOut(replaced, in: &membership, exchange.configuration, progress: &progress)
+            {
                 return nil
             }
         }
@@ -303,6 +304,8 @@ struct StartProgress {
     private let observers: NodeObservers
     private var last: (obstacle: StartObstacle, at: Instant)?
     private var attempt = 0
+    /// The members that have kept the node from replacing one.
+    private(set) var awaited: Set<NodeID> = []
     private let warnings: LogThrottle = LogThrottle(interval: .seconds(60))
 
     init(observers: NodeObservers) {
@@ -317,7 +320,8 @@ struct StartProgress {
         observers.observe(.start(.waiting(obstacle)))
     }
 
-    func waitsForOperator(_ reason: String) {
+    mutating func waitsForOperator(_ reason: String, about members: Set<NodeID>) {
+        awaited = members
         if warnings.admitLine(at: Clock.now()) { observers.log?.note(awaitingOperator: reason) }
     }
 

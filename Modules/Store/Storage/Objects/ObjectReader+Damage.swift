@@ -1,4 +1,5 @@
 import StateMachines
+import Synchronization
 
 /// What handovers and the status need to know about damage.
 extension ObjectReader {
@@ -15,12 +16,17 @@ extension ObjectReader {
         (logEngine?.openTokensWithKnownDamage(limit: limit) ?? []).compactMap { token in
             let found: [IndexEntry] = entries(of: token)
             // A bad sector may have become readable again.
-            guard found.count == 1, let records = try? engine.read(found, in: .objects), records[0] == nil else {
+            guard found.count == 1, !isOfHead(token), let records = try? engine.read(found, in: .objects),
+                records[0] == nil
+            else {
                 return nil
             }
             return found[0]
         }
     }
+
+    /// Returns whether a token is that of a group's head, whose key may be damaged.
+    func isOfHead(_ token: UInt64) -> Bool { shared.headTokens.withLock { $0.contains(token) } }
 
     /// Returns the key of a damaged record, if it is intact or the start has found it out.
     package func key(ofDamaged entry: IndexEntry) -> ByteBuffer? {

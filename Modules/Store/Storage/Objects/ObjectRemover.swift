@@ -7,8 +7,6 @@ struct ObjectRemover {
     let reader: ObjectReader
     /// See ``ObjectStore/willRemove``.
     var willRemove: ((_ key: ByteBuffer, Object, ObjectStore.Removal) -> Void)?
-    /// The tokens by which a head is known if its key cannot be read. Never iterated.
-    var headTokens: Set<UInt64> = []
 
     /// Drops the copy with this hash, unless it was changed by an operation of the batch.
     func dropIfUnchanged(token: UInt64, hash: UInt64, in batch: inout Batch) throws(StorageFailure) {
@@ -40,7 +38,7 @@ struct ObjectRemover {
     /// Returns whether there were any.
     func dropUnrestoredPages(in batch: inout Batch) -> Bool {
         var hasDropped = false
-        for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] where !headTokens.contains(token) {
+        for token in reader.logEngine?.closedTokensWithReportedDamage() ?? [] where !reader.isOfHead(token) {
             let entries = reader.entries(of: token)
             // A bad sector may have become readable again.
             guard entries.count == 1, let records = try? reader.engine.read(entries, in: .objects), records[0] == nil

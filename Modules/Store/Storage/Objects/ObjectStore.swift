@@ -379,7 +379,7 @@ public final class ObjectStore {
 
     /// Has the next commit drop the first plain keys whose records are damaged, because an operator has given them up.
     package func dropDamagedKeys(limit: Int) {
-        for entry in reader.damagedKeys(limit: limit) where !remover.headTokens.contains(entry.token) {
+        for entry in reader.damagedKeys(limit: limit) {
             // It may have had a vote.
             reader.countForgetting()
             batch.drop(unreadable: entry)
@@ -389,7 +389,8 @@ public final class ObjectStore {
     /// Names the heads of groups, so that ``forgetLoss()`` takes none for a page if its key is damaged too.
     package func noteHeads(_ keys: [ByteBuffer]) {
         headKeys = keys
-        remover.headTokens = Set(keys.map { tokenSpace.token(of: $0).value })
+        let tokens: Set<UInt64> = Set(keys.map { tokenSpace.token(of: $0).value })
+        reader.shared.headTokens.withLock { $0 = tokens }
     }
 
     /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could

@@ -23,6 +23,8 @@ final class SharedStoreState: Sendable {
     let forgettings = Atomic<UInt64>(0)
     /// See ``ObjectReader/unprovenReaps``.
     let unprovenReaps = Atomic<UInt64>(0)
+    /// The tokens by which a head is known if its key cannot be read. Never iterated.
+    let headTokens: Mutex<Set<UInt64>> = Mutex([])
     /// The time up to which values have certainly expired, in seconds since 1970, or 0 if it is not known.
     let endedBy = Atomic<UInt32>(0)
 }

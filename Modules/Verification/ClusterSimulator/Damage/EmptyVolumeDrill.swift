@@ -78,7 +78,7 @@ final class EmptyVolumeDrill {
             world.report("host \(new.index) takes the place of host \(old.index)")
             new.isGone = false
             try cluster.starting { try world.found(new, with: result, seeds: [invitation.seed]) }
-        case .wait(let reason) where members.count == 1, .refuse(let reason):
+        case .wait(let reason, _) where members.count == 1, .refuse(let reason):
             throw Violation(.starts, "host \(new.index) does not start: \(reason)")
         case .wait:
             break

@@ -17,6 +17,8 @@ final class ReturnDrill {
         case marks
         /// The coordinators have died before they could store their hints.
         case comparison
+        /// The same, but the member was only cut off, and the others restart long before it returns.
+        case laterComparison
         case all
     }
 
@@ -43,7 +45,7 @@ final class ReturnDrill {
     /// Returns the first rule that is broken, if any.
     func run() -> Violation? {
         cluster.play(nodes: 3 + Int(generator.below(3))) { _ throws(Violation) in
-            missWrites(at: world.hosts[Int(generator.below(3))])
+            try missWrites(at: world.hosts[Int(generator.below(3))])
             let earlier: [ByteBuffer] = written.keys
             try cluster.starting { for host in world.hosts { try world.start(host) } }
             for _ in 0..<1000 {
@@ -60,14 +62,22 @@ final class ReturnDrill {
         }
     }
 
-    private func missWrites(at host: SimulatedHost) {
-        guard way == .comparison else {
+    private func missWrites(at host: SimulatedHost) throws(Violation) {
+        guard way == .comparison || way == .laterComparison else {
             world.end(host, by: .kill)
             cluster.run(for: 3000)
             return written.write(200, RequestOptions(write: .quorum, sloppy: generator.chance(1, in: 2)))
         }
-        host.busyUntil = world.now + 10 * FaultInjector.second
+        let others: [SimulatedHost] = world.hosts.filter { $0 !== host }
+        world.network.block(others.flatMap { [World.pair(host.index, $0.index), World.pair($0.index, host.index)] })
         written.write(200, RequestOptions(write: .quorum, sloppy: false), within: 200)
-        for host in world.hosts { world.end(host, by: .kill) }
+        for host in world.hosts where way == .comparison || others.contains(where: { $0 === host }) {
+            world.end(host, by: .kill)
+        }
+        if way == .laterComparison {
+            for other in others { try cluster.starting { try world.start(other) } }
+            cluster.run(for: 30_000)
+        }
+        world.network.unblockAll()
     }
 }

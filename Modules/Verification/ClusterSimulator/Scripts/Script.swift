@@ -176,7 +176,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .stalledFollower: [1, 2, 3, 4, 5]
         // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
         case .archive: [1, 2, 3, 5, 8, 10, 11]
-        case .emptyVolumes, .returningMember: [1, 2, 3, 4]
+        case .emptyVolumes, .returningMember: [1, 2, 3, 4, 5]
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
