@@ -26,7 +26,7 @@ flip() {
 judge() {
     "${@:3}" >out 2>&1
     grep -qE -- "$2" out && return
-    grep -qE "$named" out || fail "seed $seed: $1 is wrong, and no damage is named" out
+    grep -qE "$named" out || fail "seed $trial: $1 is wrong, and no damage is named" out
     has_failed=1
 }
 
@@ -41,7 +41,7 @@ read_all() {
 
 recover() {
     if ((has_failed)) || ! "$toystore" repair --lost >out 2>&1; then
-        "$toystore" repair --accept-loss >out 2>&1 || grep -q 'Replace database 0' out || fail "seed $seed: no way out" out
+        "$toystore" repair --accept-loss >out 2>&1 || grep -q 'Replace database 0' out || fail "seed $trial: no way out" out
         grep -q 'Replace database 0' out && prints '^\+OK$' atomic 1 FLUSHDB
     fi
     is_whole
@@ -59,11 +59,11 @@ for size in 1 3; do
     for ((index = 1; index <= size; index++)); do stop_node "$index"; done
     mkdir stopped && cp -a n? stopped
     failures=0
-    for ((seed = ${FIRST_SEED:-1}; seed < ${FIRST_SEED:-1} + ${TRIALS:-8}; seed++)); do
-        draw=$((16#$(md5sum <<<"$seed" | cut -c 1-12)))
-        rm -r n? && cp -a "$( ((seed % 2)) && echo killed || echo stopped)"/n? .
+    for ((trial = ${FIRST_SEED:-1}; trial < ${FIRST_SEED:-1} + ${TRIALS:-8}; trial++)); do
+        draw=$((16#$(md5sum <<<"$trial" | cut -c 1-12)))
+        rm -r n? && cp -a "$( ((trial % 2)) && echo killed || echo stopped)"/n? .
         for ((index = 1; index <= size; index++)); do
-            if ((index == 1 || seed % 4 < 2)); then flip "$index"; fi
+            if ((index == 1 || trial % 4 < 2)); then flip "$index"; fi
             restart "$index" "${cluster_options[@]}"
         done
         settle
