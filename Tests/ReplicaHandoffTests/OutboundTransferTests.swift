@@ -40,6 +40,34 @@ import Testing
         return bench
     }
 
+    @Test("Owners are behind from a failed push until a complete one, even if new strays keep coming")
+    func backlog() {
+        let bench = offering()
+        #expect(bench.machine.behind == [], "a stray for owners that answer is not a backlog")
+        _ = bench.tell(.answered(ticket(2), .wanted([]), byteCount: 1))
+        _ = bench.tell(.failed(ticket(3)))
+        _ = bench.tell(.stored(ticket(4), .done))
+        #expect(bench.machine.behind == [node(2), node(3)])
+        guard case .store(.scan, let scan)? = bench.wait().first else {
+            Issue.record("no push follows")
+            return
+        }
+        _ = bench.tell(.storedWithoutOwning(first))
+        _ = bench.tell(.stored(scan, .scanned([], next: nil)))
+        #expect(bench.machine.behind == [] && bench.machine.pending.contains(first))
+    }
+
+    @Test("A push that began before an owner returned does not end its backlog")
+    func backlogOfReturnedOwner() {
+        let bench = bench()
+        _ = bench.tell(.viewChanged(view(owners: [2, 3], holders: [2, 3])))
+        for event in [TransferEvent.storedWithoutOwning(first), .storedWithoutOwning(first), .returned(node(3))] {
+            _ = bench.tell(event)
+        }
+        _ = bench.tell(.stored(ticket(1), .scanned([], next: nil)))
+        #expect(bench.machine.behind.contains(node(3)))
+    }
+
     @Test("One partition is listed at a time, so that the pause after it holds back the others")
     func oneListingAtATime() {
         let bench = bench()

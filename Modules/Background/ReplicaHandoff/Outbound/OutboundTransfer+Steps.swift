@@ -26,8 +26,26 @@ extension OutboundTransfer {
                 if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
+        for partition in pending where lacksOwner(of: partition) { addToBacklog(partition) }
         handedOver.schedule(expectingMore: isHandingOver(in: view), at: now)
         handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
+    }
+
+    /// Returns whether this node has entries of a partition for an owner that cannot be reached.
+    func lacksOwner(of partition: PartitionID) -> Bool {
+        guard let view, Int(partition.index) < pending.capacity, pending.contains(partition) else { return false }
+        return !otherOwners(of: partition, view).allSatisfy(view.isReachable)
+    }
+
+    /// Adds a partition to the backlog if it has strays. The status shows a handover as a transfer instead.
+    mutating func addToBacklog(_ partition: PartitionID) {
+        guard Int(partition.index) < pending.capacity, pending.contains(partition),
+            formerStrays.contains(partition) || view?.held.contains(partition) != true
+        else { return }
+        backlog.insert(partition)
+        if let index = pushes.firstIndex(where: { $0.push.partition == partition }) {
+            pushes[index].coversBacklog = false
+        }
     }
 
     /// Schedules the push that drops the entries. One that began while this node owned or held the partition does not,
@@ -106,6 +124,7 @@ extension OutboundTransfer {
         guard queue.remove(partition) else { return }
         failedReads.remove(partition)
         formerStrays.remove(partition)
+        backlog.remove(partition)
     }
 
     /// Adds a partition of which entries were found in the store, unless this node holds it.
@@ -223,8 +242,12 @@ extension OutboundTransfer {
         let (push, partition) = (active.push, active.push.partition)
         failedReads.remove(partition)
         if push.hasFailedRead { failedReads.insert(partition) }
-        guard push.outcome != .failed else { return delay(partition, at: now) }
+        guard push.outcome != .failed else {
+            addToBacklog(partition)
+            return delay(partition, at: now)
+        }
         guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }
+        if push.outcome == .confirmed, active.coversBacklog { backlog.remove(partition) }
         switch (push.outcome, role(for: partition, in: view)) {
         case (.confirmed, .handingOver):
             // Damaged entries do not prevent the handover, since a read would not find them here either.

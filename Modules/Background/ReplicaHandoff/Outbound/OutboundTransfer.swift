@@ -43,6 +43,8 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         var dropTicket: TransferTicket?
         /// Whether an entry was stored since the push began.
         var hasNewEntries = false
+        /// Whether it began after the partition was last added to the ``OutboundTransfer/backlog``.
+        var coversBacklog: Bool = true
 
         /// Whether the push includes every owner. Entries can be dropped only then.
         var targetsEveryOwner: Bool {
@@ -73,6 +75,9 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     /// The pending partitions of which this node has become an owner, without holding them before. The other owners may
     /// lack its entries.
     var formerStrays: PartitionSet
+    /// The pending partitions with strays that an owner has missed by its absence or a failure. One complete push ends
+    /// that, so the backlog empties under a steady load too.
+    var backlog: PartitionSet
     var queue: PushQueue
     var pushes: [ActivePush] = []
     var handedOver: Relinquishments
@@ -88,7 +93,17 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         queue = PushQueue(partitionCount: partitionCount)
         failedReads = .none(of: partitionCount)
         formerStrays = .none(of: partitionCount)
+        backlog = .none(of: partitionCount)
         handedOver = Relinquishments(partitionCount: partitionCount)
+    }
+
+    /// The owners that may lack strays from a time when one of them was away. A node can occur several times.
+    package var behind: [NodeID] {
+        guard let view else { return [] }
+        return backlog.flatMap { partition in
+            let owners: [NodeID] = view.owners(of: partition).filter { $0 != view.own }
+            return owners.allSatisfy(view.isReachable) ? owners : owners.filter { !view.isReachable($0) }
+        }
     }
 
     /// Handles an event in O(pushes), or O(partitions × replicas) for a new view.
@@ -99,16 +114,20 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         case .viewChanged(let view):
             change(to: view, at: now, into: &effects)
         case .returned(let node):
-            if let view { queue.endBackoffs(at: now) { view.isOwner(node, of: $0) } }
+            guard let view else { break }
+            queue.endBackoffs(at: now) { view.isOwner(node, of: $0) }
+            for partition in pending where view.isOwner(node, of: partition) { addToBacklog(partition) }
         case .viewAdopted(let epoch):
             adopted = epoch
             resumeHandovers(at: now)
         case .inventory(let inventory):
             for partition in inventory.partitions {
                 addStray(partition, at: now)
+                addToBacklog(partition)
             }
         case .storedWithoutOwning(let partition):
             handleUnownedEntry(partition, at: now)
+            if lacksOwner(of: partition) { addToBacklog(partition) }
         case .answered, .failed, .stored:
             handleResult(event, at: now, into: &effects)
         case .paused(let isPaused):

@@ -84,7 +84,8 @@ final class TransferMachines {
     /// The members that have been away, and may still lack writes that this node has.
     var membersBehind: [NodeID] {
         let hinted: [NodeID] = PlantedBug.waitIgnoresHints.isPlanted ? [] : hints.behind
-        return Set(hinted + (PlantedBug.waitIgnoresComparison.isPlanted ? [] : repair.uncompared)).sorted()
+        let strayed: [NodeID] = PlantedBug.waitIgnoresStrays.isPlanted ? [] : outbound.behind
+        return Set(hinted + strayed + (PlantedBug.waitIgnoresComparison.isPlanted ? [] : repair.uncompared)).sorted()
     }
 
     /// Has the copies of returned members compared once they have their hints, which need no search.

@@ -20,6 +20,8 @@ final class ReturnDrill {
         /// The same, but the member was only cut off, and the others restart long before it returns.
         case laterComparison
         case all
+        /// Three of five members were down, so that only fallbacks have some writes.
+        case fallbacks
     }
 
     private var generator: SeededGenerator
@@ -44,7 +46,7 @@ final class ReturnDrill {
 
     /// Returns the first rule that is broken, if any.
     func run() -> Violation? {
-        cluster.play(nodes: 3 + Int(generator.below(3))) { _ throws(Violation) in
+        cluster.play(nodes: way == .fallbacks ? 5 : 3 + Int(generator.below(3))) { _ throws(Violation) in
             try missWrites(at: world.hosts[Int(generator.below(3))])
             let earlier: [ByteBuffer] = written.keys
             try cluster.starting { for host in world.hosts { try world.start(host) } }
@@ -64,9 +66,10 @@ final class ReturnDrill {
 
     private func missWrites(at host: SimulatedHost) throws(Violation) {
         guard way == .comparison || way == .laterComparison else {
-            world.end(host, by: .kill)
+            for absent in way == .fallbacks ? Array(world.hosts.prefix(3)) : [host] { world.end(absent, by: .kill) }
             cluster.run(for: 3000)
-            return written.write(200, RequestOptions(write: .quorum, sloppy: generator.chance(1, in: 2)))
+            let isSloppy: Bool = way == .fallbacks || generator.chance(1, in: 2)
+            return written.write(200, RequestOptions(write: .quorum, sloppy: isSloppy))
         }
         let others: [SimulatedHost] = world.hosts.filter { $0 !== host }
         world.network.block(others.flatMap { [World.pair(host.index, $0.index), World.pair($0.index, host.index)] })
