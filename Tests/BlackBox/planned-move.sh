@@ -37,9 +37,9 @@ dynamo() {
 
 # move FROM TO: follows the archive of one site, lets that work, and takes the guide's steps.
 move() {
-    local index follower
+    local index follower before
     open_site "$2"
-    succeeds at "$1" "$toystore" wait --archive
+    for index in "$1" "$2"; do succeeds at "$index" "$toystore" wait --archive; done
     at "$2" background follower "$toystore" restore "s3://$bucket/$1" --follow
     follower=$pid
     says follower '^following' 90
@@ -47,10 +47,14 @@ move() {
     contents "${parts[@]}" >acknowledged
     succeeds "$toystore" wait --archive
     for index in "$1" $(($1 + 1)) $(($1 + 2)); do stop_node "$index"; done
+    before=$(date -u +%FT%T.%3NZ)
     refused 0 '^the cluster was promoted' at "$2" "$toystore" promote --archive "s3://$bucket/$1"
     cp out promotion
     ends "$follower" 60
     at "$2" has acknowledged "${parts[@]}"
+    succeeds at "$2" "$toystore" wait --archive
+    prints . "$toystore" archive "s3://$bucket/$2" --json
+    [[ $(jq -r '.window.from // ""' out) > $before ]] || fail "the window of the promoted cluster begins before $before" out
     echo "the move from n$1 to n$2 has kept all $(wc -l <acknowledged) keys and items"
 }
 

@@ -27,6 +27,12 @@ extension PlantedBug {
     package static var takeoverForgetsConfirmations: PlantedBug { PlantedBug() }
     /// A restore takes the last point for a time in a gap.
     package static var timeInGapIsAccepted: PlantedBug { PlantedBug() }
+    /// The archiver goes on with its points until the election notices that the cluster is a standby.
+    package static var pointHasStandbysCopy: PlantedBug { PlantedBug() }
+    /// A promoted cluster's archive offers the empty points from before its time as a standby.
+    package static var windowPrecedesPromotion: PlantedBug { PlantedBug() }
+    /// A promotion retires the earlier points even if they have data.
+    package static var promotionRetiresHistory: PlantedBug { PlantedBug() }
     /// The archive keeps its base of the plain keys after a resync of the feed.
     package static var resyncKeepsBase: PlantedBug { PlantedBug() }
     /// The archive keeps the base of a table or a database whose changes it has missed.

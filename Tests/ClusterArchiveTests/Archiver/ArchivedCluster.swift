@@ -2,6 +2,7 @@ import Causality
 import GroupSnapshots
 import IdealComponents
 import KeyQueries
+import Ring
 import RowGroups
 import StateMachines
 import TableEngine
@@ -17,6 +18,7 @@ final class ArchivedCluster: ArchiverPort {
     static let database = ByteBuffer(string: "db")
 
     var ownerCount: Int = 3
+    var condition = ClusterCondition(role: .ordinary)
     let scheduler: IdealScheduler
     let groups: IdealGroups
     let keys: IdealKeys = IdealKeys()
@@ -33,7 +35,7 @@ final class ArchivedCluster: ArchiverPort {
     private var beginnings: [Int: UInt64] = [:]
     private var archivers: [Archiver] = []
 
-    init(seed: UInt64 = 1) throws {
+    init(seed: UInt64 = 1, isEmpty: Bool = false) throws {
         var limits = TableLimits()
         limits.shardCount = 2
         scheduler = IdealScheduler(seed: seed)
@@ -50,6 +52,8 @@ final class ArchivedCluster: ArchiverPort {
             databaseRows: [.all])
         settings.limits = .tiny
         settings.interval = .seconds(1)
+        history.append((scheduler.time.wall, state))
+        if isEmpty { return }
         try create("orders")
         try write("0")
     }

@@ -11,6 +11,9 @@ extension ArchiveFailure {
 
     static let deposed: ArchiveFailure = ArchiveFailure(.unavailable, "another node has taken over the archive")
 
+    static let changedCondition: ArchiveFailure = ArchiveFailure(
+        .unavailable, "the cluster became a standby or lost partitions while a point was read")
+
     static let unvouchedTime: ArchiveFailure = ArchiveFailure(
         .unavailable, "the node cannot vouch for the time of a point: make the clocks of the members agree")
 

@@ -44,6 +44,10 @@ package final class Archiver {
     private func step() {
         if role != .active { active.take()?.stop() }
         guard role != .off else { return problem = nil }
+        // The election learns of that only at its next poll.
+        guard context.node.condition.isWhole || PlantedBug.pointHasStandbysCopy.isPlanted else {
+            return schedule(after: context.limits.pollInterval)
+        }
         isBusy = true
         let done: (Duration) -> Void = { [self, earlier = role] pause in
             isBusy = false

@@ -9,6 +9,7 @@ package protocol ArchiverPort: GroupPort {
     var ownerCount: Int { get }
     /// The encoded `StoredAccess`, or `nil` if the node has no logins. Equal tokens must give equal bytes.
     var tokens: ByteBuffer? { get }
+    var condition: ClusterCondition { get }
 
     /// Lists plain keys, or reads their feed. It must not go over RPC, which drops the number of silent members.
     func perform(_ query: KeyQuery, then next: @escaping (QueryAnswer) -> Void)

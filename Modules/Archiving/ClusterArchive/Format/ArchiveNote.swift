@@ -8,7 +8,7 @@ package struct ArchiveNote: ArchiveRecord {
     package var newest: PointName
     /// The last time at which the cluster was seen to have the state of that point.
     package var heldUntil: UInt64
-    /// The point with which the window begins. It is whole, unless it is the first.
+    /// The point with which the window begins. It is whole, unless it is the first, or the first after a promotion.
     package var oldestPoint: Int = 1
     /// The ``PointManifest/firstNeededPoint`` of the oldest point.
     package var firstKeptPoint: Int = 1

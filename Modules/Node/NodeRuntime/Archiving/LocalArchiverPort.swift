@@ -33,6 +33,8 @@ final class LocalArchiverPort: ArchiverPort {
 
     var tokens: ByteBuffer? { security.map { StoredAccess($0.ledger.withoutPlaintext).encoded } }
 
+    var condition: ClusterCondition { node.control.publishedView.withLock { ClusterCondition(of: $0.ring) } }
+
     func perform(_ request: GroupRequest, on group: ByteBuffer, then next: @escaping (GroupOutcome) -> Void) {
         _ = node.groups.perform(request, on: group, completion: loop.callback(next))
     }

@@ -13,6 +13,7 @@ protocol ArchiveSite: AnyObject {
     func role(of node: Int) -> Archiver.Role
     /// Returns the view with which a node takes part in the election; `nil` at a site without one.
     func view(at node: Int) -> ClusterView?
+    func condition(at node: Int) -> ClusterCondition
     func time(at node: Int) -> CommonTime
     /// Returns the nanoseconds for which a process stays paused.
     func pause(of node: Int) -> Int64

@@ -5,6 +5,7 @@ import Histories
 import IdealComponents
 import KeyQueries
 import NodeCore
+import Ring
 import RowGroups
 import StateMachines
 import VirtualTime
@@ -41,6 +42,7 @@ final class IdealSite: TableCluster, ArchiveSite {
     var lives: [UInt32] = [0, 0]
     /// The node that runs all groups.
     var runner: Int = 0
+    var condition: ClusterCondition = ClusterCondition(role: .ordinary)
     /// The milliseconds by which the archivers' clocks are ahead.
     var clockError: UInt64 = 0
     /// The further nanoseconds that a query for plain keys takes.
@@ -132,6 +134,7 @@ final class IdealSite: TableCluster, ArchiveSite {
 
     func role(of node: Int) -> Archiver.Role { node == runner ? .active : .passive }
     func view(at node: Int) -> ClusterView? { nil }
+    func condition(at node: Int) -> ClusterCondition { condition }
     func time(at node: Int) -> CommonTime { CommonTime(tables.nodes.wall + clockError) }
     func pause(of node: Int) -> Int64 { 0 }
     func report(_ what: String) { story.append("\(Instant(nanoseconds: now)) \(what)") }

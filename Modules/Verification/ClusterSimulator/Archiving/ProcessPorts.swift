@@ -28,6 +28,7 @@ final class ProcessPorts: ArchiverPort, Scheduler {
     var isAlive: Bool { nodes.cluster.life(of: node) == life }
     var now: Instant { Instant(nanoseconds: nodes.cluster.now) }
     var tokens: ByteBuffer? { ByteBuffer(integer: Self.tokens(at: nodes.cluster.now)) }
+    var condition: ClusterCondition { nodes.site.condition(at: node) }
 
     var time: CommonTime {
         let time = nodes.site.time(at: node)

@@ -4,6 +4,7 @@ import GroupSnapshots
 import Histories
 import KeyQueries
 import NodeCore
+import Ring
 import RowGroups
 import StateMachines
 import Storage
@@ -55,6 +56,10 @@ final class WorldArchive: ArchiveSite {
     }
 
     func view(at node: Int) -> ClusterView? { world.hosts[node].node?.view }
+
+    func condition(at node: Int) -> ClusterCondition {
+        view(at: node).map { ClusterCondition(of: $0.ring) } ?? ClusterCondition(role: .ordinary)
+    }
 
     func time(at node: Int) -> CommonTime { world.hosts[node].node?.commonTime ?? CommonTime(0, .unchecked) }
 

@@ -36,7 +36,8 @@ extension Invariant {
     ]
     static let ofArchives: [Invariant] = [
         .pointsAreOfOneInstant, .pointsHaveTheKeys, .archivesVerify, .windowIsKept, .archiveStatusIsTrue,
-        .gapsAreTrue, .healthIsTrue, .waitsCoverWrites, .archivesCatchUp, .archivesLeaveNothing,
+        .gapsAreTrue, .pointsAreOfWholeClusters, .healthIsTrue, .waitsCoverWrites, .archivesCatchUp,
+        .archivesLeaveNothing,
     ]
     static let ofCaches: [Invariant] = [.onlyCachedValuesGo, .cachesMakeRoom, .cachesKeepWhatFits]
 
@@ -298,6 +299,8 @@ extension Invariant {
         "waitsCoverWrites", "when a wait for the archive ends, a whole point has all writes from before it")
     package static let gapsAreTrue: Invariant = Invariant(
         "gapsAreTrue", "an accepted time gives a state of shortly before it, and a quick takeover leaves no gap")
+    package static let pointsAreOfWholeClusters: Invariant = Invariant(
+        "pointsAreOfWholeClusters", "an archive offers no point of a standby, or of a cluster that lacked partitions")
     package static let archiveStatusIsTrue: Invariant = Invariant(
         "archiveStatusIsTrue", "the status of an archive names only what is in the bucket, and reports an outage")
     /// Not checked while a store is damaged or a node runs an earlier release.

@@ -217,7 +217,7 @@ enum PlantedBugList {
             ]
         ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),
-        (.returningMember, [.waitIgnoresHints, .waitIgnoresComparison]),
+        (.returningMember, [.waitIgnoresHints, .waitIgnoresStrays, .waitIgnoresComparison]),
         (.lostPartition, [.lostPartitionsAreForgotten]),
         (.unknownLoss, [.damagedVoterIsSilent]),
         (.largeGroup, [.deadPagesAreNotWeighed]),
@@ -280,6 +280,7 @@ enum PlantedBugList {
             ]
         ),
         (.gaps, [.takeoverForgetsConfirmations, .timeInGapIsAccepted]),
+        (.promotedArchive, [.pointHasStandbysCopy, .windowPrecedesPromotion, .promotionRetiresHistory]),
         (
             .archiveHealth,
             [.lostFileGoesUnnoticed, .partialPointsPassForWhole, .orderIsAnsweredAtOnce, .partialPointEndsWait]

@@ -158,6 +158,8 @@ package enum Script: String, CaseIterable, Sendable {
     case archive
     /// An idle cluster is written during a short and two long times without an archiver (``GapScript``).
     case gaps
+    /// A cluster with an archive of its own is a standby for a while, and lacks partitions (``PromotedArchiveScript``).
+    case promotedArchive
     /// The archive's place loses files, goes back and is locked, while its health is checked (``HealthDrill``).
     case archiveHealth
     /// A node expires values early while it misses writes of their keys (``CacheScript``).
@@ -176,7 +178,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .stalledFollower: [1, 2, 3, 4, 5]
         // The further seeds have a takeover, an earlier logbook, random faults, a backlog and an outage.
         case .archive: [1, 2, 3, 5, 8, 10, 11]
-        case .emptyVolumes, .returningMember: [1, 2, 3, 4, 5]
+        case .emptyVolumes: [1, 2, 3, 4, 5]
+        case .returningMember: Array(1...12)
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
@@ -223,6 +226,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .snapshots: ArchiveDrill(.slowTransactions, seed: seed).run()
         case .archive: ArchiveDrill(seed: seed).run()
         case .gaps: GapScript(seed: seed).run()
+        case .promotedArchive: PromotedArchiveScript.run(seed: seed)
         case .archiveHealth: HealthDrill(seed: seed).run()
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
@@ -301,7 +305,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .overflowingJournals: try FeedScript(key: key).overflowJournals()
         case .sparseRange: try FeedScript(key: key).listAmongExpired()
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
-            .shardSettings, .snapshots, .archive, .gaps, .earlyExpiry, .cache, .standby, .interruptedPoint, .lateMerge,
+            .shardSettings, .snapshots, .archive, .gaps, .promotedArchive, .earlyExpiry, .cache, .standby,
+            .interruptedPoint, .lateMerge,
             .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .emptyVolumes,
             .returningMember, .lostPartition, .unknownLoss:
             break

@@ -28,8 +28,7 @@ package struct ArchiverChoice: Sendable {
     }
 
     package init(in view: ClusterView) {
-        // A point would offer a time at which the cluster lacked data, and would let retention end the earlier ones.
-        let isWhole: Bool = view.ring.role != .standby && view.ring.lostPartitions == nil
+        let isWhole: Bool = ClusterCondition(of: view.ring).isWhole
         let mayArchive = isWhole && Capabilities.snapshots.refusal(by: view.ring.members) == nil
         let admitted = view.ring.members.filter { mayArchive && $0.effectiveState != .waiting }
         let nodes = admitted.map { Node($0.id, bootID: $0.bootID, isReachable: view.isReachable($0.id)) }

@@ -1,12 +1,13 @@
 import GroupSnapshots
 import Hashing
+import PlantedBugs
 import StateMachines
 
 /// Reads the next point, and uploads its data files. If nothing has changed, it confirms the last point instead.
 final class PointJob {
     struct Outcome {
         /// The chain to publish.
-        let chain: ArchiveChain
+        var chain: ArchiveChain
         let began: Instant
         let storedBytes: Int
         let hasMoreSlices: Bool
@@ -21,6 +22,7 @@ final class PointJob {
     private let parent: ArchiveChain
     private let point: OpenPoint
     private let began: Instant
+    private let condition: ClusterCondition
     private var origin: ChangeOrigin
     private var startTime: UInt64 = 0
 
@@ -29,6 +31,7 @@ final class PointJob {
         self.parent = parent
         point = OpenPoint(after: parent, setbacks: setbacks, in: context)
         began = context.now
+        condition = context.node.condition
         origin = parent.checkpoint.origin
     }
 
@@ -100,7 +103,12 @@ final class PointJob {
     private func copy(_ snapshot: Snapshot, then next: @escaping ArchiveCompletion<Outcome>) {
         guard let time = context.vouchedTime else { return next(.failure(.unvouchedTime)) }
         let uploaded: ArchiveCompletion<[DataFile]> = unlessFailed(next) { [self] (files) throws(ArchiveFailure) in
-            next(.success(try finish(with: files, at: time)))
+            var outcome = try finish(with: files, at: time)
+            let retired: ArchiveCompletion<ArchiveChain> = unlessFailed(next) { chain in
+                outcome.chain = chain
+                next(.success(outcome))
+            }
+            EmptyPast.retire(in: outcome.chain, after: parent, context: context, then: retired)
         }
         let copied: ArchiveCompletion<Snapshot> = unlessFailed(next) { [self] kept in
             origin.pins = kept
@@ -119,6 +127,9 @@ final class PointJob {
     }
 
     private func finish(with files: [DataFile], at time: UInt64) throws(ArchiveFailure) -> Outcome {
+        // A follower writes nothing until all members know that they are a standby.
+        guard condition.isWhole && condition == context.node.condition || PlantedBug.pointHasStandbysCopy.isPlanted
+        else { throw .changedCondition }
         let manifest = try point.draft.manifest(
             at: time, parentHeldUntil: max(min(parent.checkpoint.heldUntil, time), parent.newest?.time ?? 0),
             interval: context.settings.interval, minimumWeight: context.limits.pointWeight, files: files,

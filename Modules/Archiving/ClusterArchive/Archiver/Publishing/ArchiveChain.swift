@@ -18,6 +18,8 @@ struct ArchiveChain {
     private(set) var losses: [LostSpan] = []
     /// The gap before the newest point, until a note has it.
     private var gap: WindowGap?
+    /// A start of the window that does not come from the retention, until a note has it.
+    private var newStart: WindowStart?
 
     init(_ label: ArchiveLabel, cipher: (any Cipher)?) throws(ArchiveFailure) {
         codec = try label.codec(with: cipher)
@@ -98,6 +100,13 @@ struct ArchiveChain {
         manifest = next
     }
 
+    /// Retires all points but the newest.
+    mutating func beginWindowAtNewest() {
+        guard let manifest else { return }
+        newStart = WindowStart(point: manifest.point, firstNeededPoint: manifest.firstNeededPoint)
+        checkpoint.whole = RestorableSpan.after(nil, isRestorable: manifest.point.isWhole, at: manifest)
+    }
+
     /// Goes on from the newest manifest of an archive that the logbook does not know.
     mutating func adopt(_ last: PointManifest, of index: PointIndex) throws(ArchiveFailure) {
         manifest = last
@@ -153,7 +162,7 @@ struct ArchiveChain {
         guard let newest else { return }
         var next = note ?? ArchiveNote(serial: 0, newest: newest, heldUntil: 0)
         next.backups = backups
-        if let start, start.point.number > next.oldestPoint {
+        if let start = newStart.take() ?? start, start.point.number > next.oldestPoint {
             next.oldestPoint = start.point.number
             next.firstKeptPoint = PlantedBug.retentionForgetsBase.isPlanted ? next.oldestPoint : start.firstNeededPoint
             checkpoint.oldestTime = start.point.time

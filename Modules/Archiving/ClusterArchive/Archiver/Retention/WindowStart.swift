@@ -1,6 +1,6 @@
 import PlantedBugs
 
-/// A whole point with which the window may begin.
+/// A point with which the window may begin.
 struct WindowStart {
     let point: PointName
     let firstNeededPoint: Int
