@@ -9,11 +9,12 @@ final class Interruption {
 
     private final class Happened: Sendable {
         let flag = Atomic(false)
+        let action: Mutex<@Sendable () -> Void> = Mutex({})
     }
 
     private static let signals = [SIGINT, SIGTERM]
 
-    init(_ action: @escaping @Sendable () -> Void) {
+    init() {
         let happened = Happened()
         self.happened = happened
         sources = Self.signals.map { number in
@@ -22,7 +23,7 @@ final class Interruption {
             source.setEventHandler { @Sendable in
                 happened.flag.store(true, ordering: .relaxed)
                 signal(number, SIG_DFL)
-                action()
+                happened.action.withLock { $0 }()
             }
             source.activate()
             return source
@@ -30,6 +31,9 @@ final class Interruption {
     }
 
     var hasHappened: Bool { happened.flag.load(ordering: .relaxed) }
+
+    /// Sets what the first signal does, unless that has come already.
+    func perform(_ action: @escaping @Sendable () -> Void) { happened.action.withLock { $0 = action } }
 
     func end() {
         for (source, number) in zip(sources, Self.signals) {

@@ -76,11 +76,14 @@ struct LoadCommand: AsyncParsableCommand {
         let logger = Logger(label: "toystore-bench") {
             LineLogHandler(node: $0, level: .error, format: .text, output: log)
         }
+        // From here on, there is a temporary folder to remove.
+        let interruption: Interruption? = target.isEmpty ? Interruption() : nil
+        defer { interruption?.end() }
         let cluster =
             target.isEmpty ? try await OwnCluster.start(nodes, valueByteCount: load.valueSize, logger: logger) : nil
         do {
             let (report, tally) = try await measure(
-                plan(targets: cluster?.endpoints ?? target), on: cluster, logger: logger)
+                plan(targets: cluster?.endpoints ?? target), on: cluster, logger: logger, until: interruption)
             await cluster?.stop()
             print(output.json ? try report.json : report.text, terminator: "")
             try histogram?.write(tally, of: load.mix)
@@ -92,9 +95,11 @@ struct LoadCommand: AsyncParsableCommand {
     }
 
     /// Runs the load on the cluster.
-    func measure(_ plan: LoadPlan, on cluster: OwnCluster?, logger: Logger) async throws -> (
-        report: LoadReport, tally: LoadTally
-    ) {
+    func measure(_ plan: LoadPlan, on cluster: OwnCluster?, logger: Logger, until given: Interruption? = nil)
+        async throws -> (
+            report: LoadReport, tally: LoadTally
+        )
+    {
         var plan = plan
         if cluster == nil {
             let login = try ClientLogin(
@@ -103,12 +108,13 @@ struct LoadCommand: AsyncParsableCommand {
             (plan.encryption, plan.token) = (login.tls?.encryption, login.token)
         }
         let run = try await LoadRun.open(plan, logger: logger)
-        let interruption = Interruption { run.stop() }
-        defer { interruption.end() }
+        let interruption = given ?? Interruption()
+        interruption.perform { run.stop() }
+        defer { if given == nil { interruption.end() } }
         let progress = ProgressLine(run)
         var unwritten = 0
         var omitted: Int?
-        if plan.mix.gets > 0, !load.noPreload {
+        if plan.mix.gets > 0, !load.noPreload, !interruption.hasHappened {
             let limit = plan.writingLimit.map { " for at most \(TimeArgument($0))" } ?? ""
             let writing = await progress.during("writing \(plan.keys) keys\(limit)") { await run.writeAllKeys() }
             unwritten = writing.tally.failures
@@ -123,7 +129,11 @@ struct LoadCommand: AsyncParsableCommand {
         if !interruption.hasHappened {
             result = await progress.during("measuring") { [keys = plan.keys] in await run.measure(keys: keys) }
         }
+        interruption.perform {}
         await run.close()
+        if interruption.hasHappened, result.tally.answeredInTime == 0, result.tally.failures == 0 {
+            throw LoadReport.Flaw(description: "interrupted before anything was measured")
+        }
         let report = LoadReport(
             result, plan: plan,
             cluster: cluster?.description ?? target.map(\.description).joined(separator: ", "),

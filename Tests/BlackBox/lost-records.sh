@@ -41,6 +41,16 @@ succeeds "$toystore" repair --lost
 is_whole
 echo "damage in a replaced value blocks backups only until the log is examined"
 
+prints '^\+OK \+OK$' atomic 1 'SELECT 1' 'SET small in-the-head'
+stop_node 1
+overwrite in-the-head 0 I
+restart 1
+says n1 '^ready ' 60
+refused 1 'database 1: .*No key could be read' "$toystore" export nothing.jsonl --atomic-db 1
+succeeds "$toystore" import nothing.jsonl --atomic-db 1 --replace
+is_whole
+echo "a database of which nothing is left has an empty export, which replaces it"
+
 for key in second third fourth; do succeeds "$toystore" put "$key" value; done
 kill_now "${pids[1]}"
 overwrite second -30 xxxxxxxxxxxxxxxxxxxxxxxx

@@ -70,6 +70,16 @@ words=$("$programs/toystore-bench" --target "$TOYSTORE_NODE" --duration 1h --his
 status=$?
 ((status == 2)) && [[ $words == *"--histogram: $folder/none/latency"*"cannot be written"* ]] ||
     fail "a histogram without a folder: $status, $words"
+mkdir "$folder/bench"
+"$programs/toystore-bench" --data-dir "$folder/bench" --nodes 5 --warmup 1m >"$folder/figures" 2>"$folder/words" &
+bench=$!
+while ! compgen -G "$folder/bench/*/0" >/dev/null && kill -0 "$bench"; do sleep 0.01; done
+kill -TERM "$bench"
+wait "$bench"
+status=$?
+((status == 3)) && grep -q 'interrupted before anything was measured' "$folder/words" ||
+    fail "an early interruption: $status" "$folder/words"
+[[ ! -s $folder/figures && -z $(ls "$folder/bench") ]] || fail "an early interruption leaves figures or a folder"
 (
     sleep 2
     kill -KILL "$pid"

@@ -50,7 +50,8 @@ extension StorageFailure: CustomStringConvertible {
         switch self {
         case .notFound(let path): "\(path) does not exist"
         case .alreadyExists(let path): "\(path) already exists"
-        case .full: "the disk is full: reads and deletes still work, other writes fail until there is space"
+        case .full:
+            "the disk is full, or has no inodes left: reads and deletes still work, other writes fail until there is room"
         case .inputOutput(_, let sentence): sentence
         case .locked(let path): "\(path) is in use by another process"
         case .tooLarge(let limit): "the write exceeds the limit of \(limit) bytes"
