@@ -137,6 +137,8 @@ extension PlantedBug {
     package static var replacementGivesUpQuorum: PlantedBug { PlantedBug() }
     /// A member does not report that it has hints for one that has returned (release 0.7).
     package static var waitIgnoresHints: PlantedBug { PlantedBug() }
+    /// A replica reports a page as damaged while its whole disk fails to read (release 0.7).
+    package static var failedReadIsLoss: PlantedBug { PlantedBug() }
     /// A fallback does not report that it has strays for an owner that has returned (release 0.7).
     package static var waitIgnoresStrays: PlantedBug { PlantedBug() }
     /// A member that has returned counts as complete before its copies were compared.

@@ -49,6 +49,10 @@ extension ObjectReader {
             return .loaded(found, count: loaded.count)
         case .describe(let token):
             let (found, unreadable) = try current(of: entries(of: token))
+            // A disk that fails for a while has lost nothing. Its sectors count as damaged once they are given up.
+            for entry in entries(of: token) where !unreadable.isEmpty && !PlantedBug.failedReadIsLoss.isPlanted {
+                _ = try object(of: entry)
+            }
             return .described(
                 found.map { TransferEntry(key: $0.key, object: $0.object) },
                 isDamaged: !unreadable.isEmpty || found.isEmpty && mayLackRecords,

@@ -53,6 +53,7 @@ enum PlantedBugList {
         (Circumstances(faults: [.kill, .powerCut]), [.readRepairMendsItsCoordinatorOnly, .staleCoordinatorIsTrusted]),
         (Circumstances(faults: [.kill], seconds: 120), [.checkpointCoversLaterWrites]),
         (Circumstances(faults: [.failedRead, .kill, .partition]), [.failedReadIsAbsence]),
+        (Circumstances(faults: [.failedRead], isAtomic: true, hasGroups: true), [.failedReadIsLoss]),
         (Circumstances(faults: [.failedSync, .diskError, .partition, .kill]), [.failedDeliveryIsConfirmed]),
         (Circumstances(faults: [.rot, .misdirectedWrite]), [.valueIsNotChecked]),
         (Circumstances(faults: [.slowDisk, .clogging, .longPause]), [.lateWritesAreApplied]),
