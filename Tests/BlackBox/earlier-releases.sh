@@ -140,11 +140,11 @@ goes_on 4
 stop "$pid"
 echo "a data directory and a backup with registers are read whole"
 
-# A membership that names lost partitions.
+# A membership that names lost partitions. The status also lists the removed member.
 data=$(mktemp -d -p "$folder") subject=lost-partitions
 tar -xzf "$root/Tests/EarlierReleases/lost-partitions.tar.gz" -C "$data" || exit 1
 open with-loss
-counts keys 11 || fail "$subject has lost further keys" "$folder/out"
+counts keys '0 11' || fail "$subject has lost further keys" "$folder/out"
 grep -q 'the data of 7 partitions was lost' "$folder/out" || fail "$subject has forgotten its loss" "$folder/out"
 run repair --accept-loss
 stop "$pid"
