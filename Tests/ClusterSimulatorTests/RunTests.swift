@@ -50,7 +50,8 @@ import Testing
             #expect(outcome.marks[mark] == 0, "\(mark)")
         }
         #expect(!outcome.report.contains("not checked"))
-        #expect(outcome.furtherChecks.suffix(3) == ["reaping", "the drill for races", "the drill for security"])
+        let drills = ["races", "security", "empty volumes", "a returning member"].map { "the drill for \($0)" }
+        #expect(outcome.furtherChecks.suffix(5) == ["reaping"] + drills)
     }
 
     @Test func `a report says why some rules were not checked`() {
