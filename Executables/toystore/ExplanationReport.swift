@@ -86,7 +86,7 @@ struct ExplanationReport {
                 case .missing: ["has no copy"]
                 case .damaged: ["has a damaged or lost copy"]
                 case .unknown where replica.isDown == true: ["is down, or cannot be reached"]
-                case .unknown: ["has not answered: it is down, slow, checking its store, or runs a release before 0.3"]
+                case .unknown: ["has not answered: it is down, slow, checks its store, or cannot read its disk"]
                 }
             return (state + replica.hintsFor.map { "has a hint for \($0)" }).map { "\(replica.name) \($0)" }
         }

@@ -4,6 +4,7 @@ import ReplicaHandoff
 import Ring
 import StateMachines
 import Storage
+import Synchronization
 import Testing
 import VirtualDisk
 import WireFormat
@@ -184,6 +185,24 @@ import WireFormat
             (.inspect(.load([.zero, entry, .zero], byteLimit: .max)), .inspected(.loaded([], count: 1))),
         ] {
             #expect(task.read(from: store.reader, ring: try ring()) == answer)
+        }
+    }
+
+    @Test(arguments: 1...12)
+    func `a copy is not described as damaged, whenever its disk recovers`(failures: Int) throws {
+        let disk = VirtualFileSystem()
+        let (store, _) = try DamagedStoreTests.store(on: disk)
+        try DamagedStoreTests.write("value", at: 7, to: store)
+        let reads = Atomic(0)
+        disk.setFaults {
+            $0.operation == .read && reads.add(1, ordering: .relaxed).oldValue < failures
+                ? .error(code: FileSystemFault.inputOutputCode) : nil
+        }
+        let answer = StorageTask.inspect(.describe(token: 7)).read(from: store.reader, ring: try ring())
+        if case .inspected(.described(let entries, let isDamaged, _, _)) = answer {
+            #expect(entries.count == 1 && !isDamaged)
+        } else {
+            #expect(failures > 1, "a single failure is retried")
         }
     }
 

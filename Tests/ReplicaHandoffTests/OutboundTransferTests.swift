@@ -57,6 +57,18 @@ import Testing
         #expect(bench.machine.behind == [] && bench.machine.pending.contains(first))
     }
 
+    @Test("Strays from before a restart are a backlog, until this node holds their partition itself")
+    func backlogOfInventory() {
+        let bench = bench()
+        _ = bench.tell(.viewChanged(view(owners: [2, 3], holders: [2, 3])))
+        _ = bench.tell(.inventory(StoreInventory(partitions: partitions(0), hintRecipients: [], dirtyPartitions: [])))
+        #expect(bench.machine.behind == [node(2), node(3)])
+        _ = bench.tell(.viewChanged(view(owners: [1], holders: [1])))
+        _ = bench.tell(.stored(ticket(1), .scanned([], next: nil)))
+        _ = bench.tell(.viewChanged(view(owners: [1, 2], holders: [1, 2])))
+        #expect(bench.machine.behind == [])
+    }
+
     @Test("A push that began before an owner returned does not end its backlog")
     func backlogOfReturnedOwner() {
         let bench = bench()

@@ -67,10 +67,11 @@ struct NodeProblems {
     private func missedWrites(at name: String) -> HealthProblem? {
         let behind: [NodeID] = machines.membersBehind.filter { cluster.view.ring.index(of: $0) != nil }
         guard !behind.isEmpty else { return nil }
-        return HealthProblem(
-            .catchup,
-            "\(name) may have writes that \(names(of: behind)) missed: run toystore wait before you stop another member"
-        )
+        let advice: String =
+            machines.outbound.failedReads.isEmpty
+            ? "run toystore wait before you stop another member"
+            : "its disk fails to read some; if that lasts, start it with a new disk and --replace, or remove it"
+        return HealthProblem(.catchup, "\(name) may have writes that \(names(of: behind)) missed: \(advice)")
     }
 
     private func pausedRepairs(at name: String) -> HealthProblem? {

@@ -48,14 +48,10 @@ extension ObjectReader {
             }
             return .loaded(found, count: loaded.count)
         case .describe(let token):
-            let (found, unreadable) = try current(of: entries(of: token))
-            // A disk that fails for a while has lost nothing. Its sectors count as damaged once they are given up.
-            for entry in entries(of: token) where !unreadable.isEmpty && !PlantedBug.failedReadIsLoss.isPlanted {
-                _ = try object(of: entry)
-            }
+            let (found, isDamaged) = try copies(of: token)
             return .described(
                 found.map { TransferEntry(key: $0.key, object: $0.object) },
-                isDamaged: !unreadable.isEmpty || found.isEmpty && mayLackRecords,
+                isDamaged: isDamaged || found.isEmpty && mayLackRecords,
                 hintRecipients: try hintRecipients(of: token),
                 isQuarantined: !page(of: .quarantine, tokens: token...token, limit: 1).entries.isEmpty)
         case .survey(let sequence):
@@ -63,6 +59,15 @@ extension ObjectReader {
         case .keys(let scan):
             return .keys(try keys(scan, in: space))
         }
+    }
+
+    /// Returns the intact objects of a token, and whether another one is damaged. Throws while the disk fails to read,
+    /// because that loses nothing: its sectors count as damaged once they are given up.
+    private func copies(of token: UInt64) throws(StorageFailure) -> (found: [Entry], isDamaged: Bool) {
+        let (found, unreadable) = try current(of: entries(of: token))
+        if unreadable.isEmpty || PlantedBug.failedReadIsLoss.isPlanted { return (found, !unreadable.isEmpty) }
+        let read: [Entry?] = try entries(of: token).map(object(of:))
+        return (read.compactMap(\.self), read.contains { $0 == nil })
     }
 
     /// Reads the next objects for the scrub, about a batch of them at most.
