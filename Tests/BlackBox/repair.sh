@@ -47,9 +47,12 @@ has_read_repair() { curl -s "$url/repair?local=true" | grep -q '"readRepairs":[1
 eventually has_read_repair
 
 # Only n3 repairs after its restart.
-while_stopped true --compare-every 1s
+stop_node 3
+restart 3 --compare-every 1s
 says n3 'repaired keys that differed' 60
-"$toystore" repair --resume >/dev/null
+"$toystore" status --check >"$folder/out" 2>&1 && fail "the check passes while repairs are paused" "$folder/out"
+eventually "$toystore" repair --resume
+eventually "$toystore" status --check
 eventually "$toystore" repair --now --check
 
 while_stopped flip --scrub-every 1s

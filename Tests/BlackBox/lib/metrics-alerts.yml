@@ -66,7 +66,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: j}
             exp_annotations:
-              summary: Members that were removed from j go on as a cluster of their own.
+              summary: The nodes of j have become two clusters.
               description: Send all clients to one side. toystore status --check says how to go on.
       - eval_time: 16m
         alertname: ToystoreClusterIsUnhealthy
