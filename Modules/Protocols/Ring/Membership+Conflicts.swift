@@ -77,6 +77,7 @@ extension Membership {
     /// every acknowledged write.
     private static func quorumHolders(of guarded: [Int], among records: [Member]) -> [Int] {
         if PlantedBug.concurrentRemovalsLoseQuorum.isPlanted { return [] }
+        if PlantedBug.concurrentRemovalsLoseLastCopy.isPlanted { return [] }
         func needed(_ index: Int) -> Int { records[index].directive.safeguard.value.holders ?? 0 }
         let removed: [Int] = guarded.filter { records[$0].directive.kind == .remove && needed($0) > 1 }
         guard let first = removed.first, let most = removed.map(needed).max() else { return [] }
