@@ -15,6 +15,8 @@ let count = try await withThrowingTaskGroup(of: Int.self) { group in
             return count
         }
     }
-    return try await group.reduce(0, +)
+    var total = 0
+    for try await count in group { total += count }
+    return total
 }
 print(count)
