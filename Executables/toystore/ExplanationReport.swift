@@ -86,7 +86,11 @@ struct ExplanationReport {
                 case .missing: ["has no copy"]
                 case .damaged: ["has a damaged or lost copy"]
                 case .unknown where replica.isDown == true: ["is down, or cannot be reached"]
-                case .unknown: ["has not answered: it is down, slow, checks its store, or cannot read its disk"]
+                case .unknown:
+                    [
+                        "has not answered: it is down, slow, checking its store, unable to read its disk, "
+                            + "or runs a release before 0.3"
+                    ]
                 }
             return (state + replica.hintsFor.map { "has a hint for \($0)" }).map { "\(replica.name) \($0)" }
         }
