@@ -203,3 +203,11 @@ extension SettingFormat<QuorumSize> {
         // Each number has only one text form.
         parse: { text in QuorumSize(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
 }
+
+extension SettingFormat<QuorumLevel> {
+    /// The same, or a local quorum.
+    package static let level: SettingFormat = SettingFormat(
+        valueName: "number|quorum|local|all|one",
+        allowed: "quorum, local, all, one, or a number from 1 to \(QuorumSize.limit)",
+        parse: { text in QuorumLevel(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
+}

@@ -2,9 +2,23 @@
 /// receives it apply.
 public struct RequestOptions: Hashable, Sendable {
     /// The number of replicas that must answer a read (R).
-    public var read: QuorumSize?
+    public var read: QuorumSize? {
+        didSet { if read != nil { readsLocally = false } }
+    }
     /// The number of replicas that must acknowledge a write (W).
-    public var write: QuorumSize?
+    public var write: QuorumSize? {
+        didSet { if write != nil { writesLocally = false } }
+    }
+    /// Whether R is a *local quorum*: a majority of the key's owners in the zone of the node that receives the request.
+    /// It takes the place of ``read``, so setting one clears the other. PR then counts the owners of that zone too.
+    public var readsLocally: Bool = false {
+        didSet { if readsLocally { read = nil } }
+    }
+    /// Whether W is a local quorum. It takes the place of ``write``, so setting one clears the other. PW and DW then
+    /// count the owners of that zone too.
+    public var writesLocally: Bool = false {
+        didSet { if writesLocally { write = nil } }
+    }
     /// The number of owners among the replicas that answer (PR).
     public var primaryRead: QuorumSize?
     /// The number of owners among the replicas that acknowledge (PW).
@@ -21,6 +35,13 @@ public struct RequestOptions: Hashable, Sendable {
     public static let standardTimeout: Duration = .seconds(5)
     /// The longest timeout that a node accepts.
     public static let timeoutLimit: Duration = .seconds(60)
+
+    /// The options with local quorums for reads and writes.
+    public static var local: RequestOptions {
+        var options: RequestOptions = RequestOptions()
+        (options.readsLocally, options.writesLocally) = (true, true)
+        return options
+    }
 
     /// Creates options, by default without any value.
     public init(

@@ -94,6 +94,8 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
     package static let guardedQuorums: Self = Self(rawValue: 1 << 38)
     /// Reads the partitions that a removal has given up, and takes an absent group in these for lost.
     package static let lossRecords: Self = Self(rawValue: 1 << 39)
+    /// Serves and coordinates requests with local quorums, and claims a partition only with the writes of its site.
+    package static let localQuorums: Self = Self(rawValue: 1 << 40)
 
     /// What release 0.2 and all later ones imply.
     package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
@@ -106,7 +108,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
         .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
         .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
         .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums, .lossRecords,
+        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums, .lossRecords, .localQuorums,
     ]
 }
 

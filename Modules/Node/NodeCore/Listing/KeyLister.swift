@@ -7,6 +7,8 @@ import StateMachines
 public struct ListingConfiguration: Sendable {
     /// The default of R.
     public var read = QuorumSize.quorum
+    /// Whether a local quorum takes the place of that default.
+    package var readsLocally: Bool = false
     /// The default timeout of a page.
     public var timeout = RequestOptions.standardTimeout
     /// How long a round of scans waits for members that a quorum does not need.

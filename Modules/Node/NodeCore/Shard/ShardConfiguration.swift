@@ -7,6 +7,10 @@ public struct ShardConfiguration: Sendable {
     public var read = QuorumSize.quorum
     /// The default of W.
     public var write = QuorumSize.quorum
+    /// Whether a local quorum takes the place of the default of R, for the reads of clients.
+    package var readsLocally: Bool = false
+    /// The same for W.
+    package var writesLocally: Bool = false
     /// The default timeout of a request, in nanoseconds.
     public var timeout = RequestOptions.standardTimeout.nanoseconds
     /// The maximum timeout of a request, in nanoseconds. A longer one is shortened to it.

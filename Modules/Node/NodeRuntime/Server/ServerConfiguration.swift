@@ -105,8 +105,23 @@ public struct ServerConfiguration: Sendable {
     public var read = ShardConfiguration().read
     /// W for requests that do not specify it.
     public var write = ShardConfiguration().write
+    /// Whether reads that do not specify R use a local quorum in place of ``read``: a majority of the key's owners in
+    /// this node's zone.
+    public var readsLocally: Bool = false
+    /// Whether writes that do not specify W use a local quorum in place of ``write``.
+    public var writesLocally: Bool = false
+    /// `--read`.
+    package var readLevel: QuorumLevel {
+        get { QuorumLevel(read, isLocal: readsLocally) }
+        set { (read, readsLocally) = (newValue.size, newValue == .local) }
+    }
+    /// `--write`.
+    package var writeLevel: QuorumLevel {
+        get { QuorumLevel(write, isLocal: writesLocally) }
+        set { (write, writesLocally) = (newValue.size, newValue == .local) }
+    }
     /// Whether one replica is enough for both.
-    package var servesAlone: Bool { [read, write].allSatisfy { $0 == .one || $0 == .count(1) } }
+    package var servesAlone: Bool { [readLevel, writeLevel].allSatisfy { $0 == .size(.one) || $0 == .size(.count(1)) } }
     /// Whether a read first asks only as many replicas as it needs, and the others only if these are slow. If not, it
     /// asks all at once.
     public var isHedging = ShardConfiguration().isHedging
@@ -230,7 +245,7 @@ extension ServerConfiguration {
         control.evictAfter = evictAfter
         control.trustDiskAfter = trustDiskAfter
         control.whenFull = whenFull
-        control.listing.read = read
+        (control.listing.read, control.listing.readsLocally) = (readLevel.size, readsLocally)
         control.listing.timeout = timeout
         control.repair.period = max(compareEvery, .seconds(1))
         control.repair.scrubPeriod = max(scrubEvery, .seconds(1))
@@ -244,8 +259,8 @@ extension ServerConfiguration {
     /// Returns the settings of the shards, which serve requests.
     func shard(bootID: UInt64, isTraced: Bool) -> ShardConfiguration {
         var shard = ShardConfiguration()
-        shard.read = read
-        shard.write = write
+        (shard.read, shard.readsLocally) = (readLevel.size, readsLocally)
+        (shard.write, shard.writesLocally) = (writeLevel.size, writesLocally)
         shard.isHedging = isHedging
         shard.timeout = timeout.nanoseconds
         shard.isDurable = engine == .log && durability == .sync

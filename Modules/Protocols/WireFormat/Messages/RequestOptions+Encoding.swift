@@ -4,7 +4,8 @@ public import StateMachines
 // One byte with the options that are set, then their values.
 //
 //     given      bits 0–4: read, write, primary read, primary write, durable write; 5: sloppy; 6: timeout; 7: zero
-//     sizes      1 byte for each that is set, in that order: 1–16 the number, 32 one, 33 quorum, 34 all
+//     sizes      1 byte for each that is set, in that order: 1–16 the number, 32 one, 33 quorum, 34 all;
+//                for read and write also 35 local
 //     timeout    varint, nanoseconds
 
 extension RequestOptions {
@@ -30,15 +31,15 @@ extension RequestOptions {
 
     func encode(into writer: inout FieldWriter) {
         var given: UInt8 = sloppy ? Given.sloppy : 0
-        if read != nil { given |= Given.read }
-        if write != nil { given |= Given.write }
+        if read != nil || readsLocally { given |= Given.read }
+        if write != nil || writesLocally { given |= Given.write }
         if primaryRead != nil { given |= Given.primaryRead }
         if primaryWrite != nil { given |= Given.primaryWrite }
         if durableWrite != nil { given |= Given.durableWrite }
         if timeout != nil { given |= Given.timeout }
         writer.writeInteger(given)
-        if let read { writer.writeInteger(read.byte) }
-        if let write { writer.writeInteger(write.byte) }
+        if let readLevel { writer.writeInteger(readLevel.byte) }
+        if let writeLevel { writer.writeInteger(writeLevel.byte) }
         if let primaryRead { writer.writeInteger(primaryRead.byte) }
         if let primaryWrite { writer.writeInteger(primaryWrite.byte) }
         if let durableWrite { writer.writeInteger(durableWrite.byte) }
@@ -56,12 +57,23 @@ extension RequestOptions {
         let given = try reader.decodeInteger(as: UInt8.self, "options")
         guard given & ~Given.all == 0 else { throw .invalid("options") }
         self.init(sloppy: given & Given.sloppy != 0)
-        if given & Given.read != 0 { read = try QuorumSize(decoding: &reader) }
-        if given & Given.write != 0 { write = try QuorumSize(decoding: &reader) }
+        if given & Given.read != 0 { readLevel = try QuorumLevel(decoding: &reader) }
+        if given & Given.write != 0 { writeLevel = try QuorumLevel(decoding: &reader) }
         if given & Given.primaryRead != 0 { primaryRead = try QuorumSize(decoding: &reader) }
         if given & Given.primaryWrite != 0 { primaryWrite = try QuorumSize(decoding: &reader) }
         if given & Given.durableWrite != 0 { durableWrite = try QuorumSize(decoding: &reader) }
         if given & Given.timeout != 0 { timeout = Int64(try reader.decodeNumber("timeout")) }
+    }
+}
+
+extension QuorumLevel {
+    private static let localByte: UInt8 = 35
+
+    fileprivate var byte: UInt8 { self == .local ? Self.localByte : size.byte }
+
+    fileprivate init(decoding reader: inout FieldReader) throws(DecodingFailure) {
+        let byte: UInt8 = try reader.decodeInteger("number of replicas")
+        self = byte == Self.localByte ? .local : .size(try QuorumSize(byte: byte))
     }
 }
 
@@ -76,7 +88,11 @@ extension QuorumSize {
     }
 
     fileprivate init(decoding reader: inout FieldReader) throws(DecodingFailure) {
-        switch try reader.decodeInteger(as: UInt8.self, "number of replicas") {
+        try self.init(byte: reader.decodeInteger("number of replicas"))
+    }
+
+    fileprivate init(byte: UInt8) throws(DecodingFailure) {
+        switch byte {
         case 32: self = .one
         case 33: self = .quorum
         case 34: self = .all
