@@ -27,6 +27,12 @@ public struct TransferView: Sendable {
 
     /// The members that cannot do all that this node can, with what they can do. Usually there are none.
     private var limitedMembers: [(node: NodeID, capabilities: Capabilities)] = []
+    /// Whether this node's zone is one of several sites, for some partition.
+    private(set) var hasSite: Bool = false
+    /// The members of this node's zone, sorted.
+    private var siteMembers: [NodeID] = []
+    /// For each partition, ``siteOwnerCount(of:)``.
+    private var siteOwnerCounts: [Int?] = []
     private let isMemberReachable: [Bool]
     private let owners: MemberLists
     private let holders: MemberLists
@@ -147,6 +153,26 @@ public struct TransferView: Sendable {
         Self.position(of: node, in: members).map { isMemberReachable[Int($0)] } ?? false
     }
 
+    /// Returns whether a member is in this node's zone.
+    func isInSite(_ node: NodeID) -> Bool { Self.position(of: node, in: siteMembers) != nil }
+
+    /// Returns the number of a partition's owners in this node's zone, or `nil` unless that is one of several sites.
+    func siteOwnerCount(of partition: PartitionID) -> Int? {
+        Int(partition.index) < siteOwnerCounts.count ? siteOwnerCounts[Int(partition.index)] : nil
+    }
+
+    /// Returns the holders that cannot be reached, if the others are too few for a claim of the partition.
+    package func awaitedHolders(of partition: PartitionID) -> [NodeID] {
+        func awaited(among holders: [NodeID], owners: Int) -> [NodeID] {
+            let silent: [NodeID] = holders.filter { !isReachable($0) }
+            let needed: Int = InboundTransfer.requiredCopies(owners: owners, holders: holders.count)
+            return holders.count - silent.count < needed ? silent : []
+        }
+        let all: [NodeID] = holders(of: partition)
+        return awaited(among: all, owners: owners[partition].count)
+            + (siteOwnerCount(of: partition).map { awaited(among: all.filter(isInSite), owners: $0) } ?? [])
+    }
+
     /// Returns the members that lack some of these capabilities of this node.
     package func members(lacking needed: Capabilities) -> [NodeID] {
         limitedMembers.filter { !$0.capabilities.isSuperset(of: needed) }.map(\.node)
@@ -198,6 +224,12 @@ extension TransferView {
                 }
             }
             holders[start...].sort()
+        }
+        let site: Site = Site(of: own, in: ring)
+        siteMembers = ring.members.indices.filter { site.contains(MemberIndex($0)) }.map { ring.members[$0].id }
+        if ring.configuration.replicas > Site.leastOwners, siteMembers.count < members.count {
+            siteOwnerCounts = ring.partitions.map { site.protectedOwnerCount(among: ring.replicas(of: $0)) }
+            hasSite = siteOwnerCounts.contains { $0 != nil }
         }
         limitedMembers = ring.members.filter { !$0.supports(.own) }.map { ($0.id, $0.capabilities) }
     }

@@ -103,6 +103,16 @@ extension PlantedBug {
     package static var coordinatorMovesWithoutPause: PlantedBug { PlantedBug() }
     /// The node that receives a write without a context coordinates it, if it is any of the key's owners.
     package static var receivingOwnerCoordinates: PlantedBug { PlantedBug() }
+    /// A local write without a context replaces only what its coordinator has.
+    package static var localWriteReadsNothing: PlantedBug { PlantedBug() }
+    /// A local write without a context asks for reports, so that writes of another site have it stored twice.
+    package static var localWriteAsksForReports: PlantedBug { PlantedBug() }
+    /// A local write goes to the key's first owner, also if that is at another site.
+    package static var sitesShareFirstOwner: PlantedBug { PlantedBug() }
+    /// A strict local read turns to other sites if its own has too few holders.
+    package static var strictReadLeavesSite: PlantedBug { PlantedBug() }
+    /// A local read of a key with a register returns only what the proposer's majority has.
+    package static var proposerHidesLocalWrites: PlantedBug { PlantedBug() }
     /// A put that replicas have refused succeeds, whatever has replaced it.
     package static var refusedPutIsAcknowledged: PlantedBug { PlantedBug() }
     /// A node reports a quorum that includes a member which does not vote.

@@ -14,6 +14,10 @@ extension PlantedBug {
     package static var strictReadAnswersBeforeItsRepair: PlantedBug { PlantedBug() }
     /// No hint is stored for an owner that has missed a write (dynomite#649, #190).
     package static var missedWriteLeavesNoHint: PlantedBug { PlantedBug() }
+    /// A local write leaves no hint for the replicas of other sites (dynomite#677).
+    package static var otherSitesGetNoHints: PlantedBug { PlantedBug() }
+    /// A strict local write counts the replicas of other sites if its own has too few.
+    package static var strictWriteCountsOtherSites: PlantedBug { PlantedBug() }
     /// While a partition has more holders than owners, reads and writes use the quorum sizes for the owners alone
     /// (riak_kv#1754).
     package static var formerHoldersAreNotCounted: PlantedBug { PlantedBug() }

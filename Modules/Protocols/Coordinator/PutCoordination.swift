@@ -59,12 +59,18 @@ public enum PutOutcome: Hashable, Sendable {
 ///   sends its copies to all owners itself.
 /// - Acknowledgements are counted among holders and among owners (see ``QuorumRequirement``). While a partition moves,
 ///   that can take more than W nodes. If no further node can answer, any W are enough for a sloppy put without PW.
+/// - With a local quorum, the map has only the members of one site. The replicas of other sites get the object and
+///   hints, but no fallbacks. They count only for such a last resort, which also begins after the fallback delay.
 public struct PutCoordination: Sendable {
     private var map: ReplicaMap
     private let requirement: QuorumRequirement
     private let isSloppy: Bool
     /// The position of the coordinator itself; a fallback if no owner could be reached.
     private let own: Int
+    /// The replicas of other sites, if the put has a local quorum. Set them before it begins.
+    package var distant: PositionSet = []
+    /// Whether a put with distant replicas has waited for its site for the fallback delay.
+    private var isOverdue: Bool = false
 
     /// Whether the local store has made the object. Before that, nothing was written anywhere.
     private var isPrepared = false
@@ -90,6 +96,7 @@ public struct PutCoordination: Sendable {
     }
 
     private var outstanding: PositionSet { sent - acknowledged - failed }
+    private var recipients: PositionSet { map.replicas | distant }
 
     /// The owners and holders that have not acknowledged or, while the object does not exist, those that
     /// cannot be reached.
@@ -107,7 +114,7 @@ public struct PutCoordination: Sendable {
         }
         let primaries = (reachable & map.owners).count
         if let (required, available) = shortfall(represented, primaries: primaries, durable: represented.count),
-            !sufficeAsLastResort(represented, durable: represented.count)
+            !sufficeAsLastResort(represented | distant & reachable, durable: (represented | distant & reachable).count)
         {
             hasReplied = true
             return PutStep(
@@ -121,9 +128,9 @@ public struct PutCoordination: Sendable {
     public mutating func prepared() -> PutStep {
         guard !isPrepared else { return PutStep() }
         isPrepared = true
-        var step = PutStep(send: (map.replicas & map.reachable) - PositionSet(own))
+        var step = PutStep(send: (recipients & map.reachable) - PositionSet(own))
         sent = sent | step.send
-        failed = map.replicas - map.reachable - PositionSet(own)
+        failed = recipients - map.reachable - PositionSet(own)
         for position in failed {
             step.sendToFallbacks = step.sendToFallbacks | addFallback(for: position)
         }
@@ -180,6 +187,7 @@ public struct PutCoordination: Sendable {
     /// answer counts.
     public mutating func useFallbacks() -> PutStep {
         guard isPrepared, !hasReplied else { return PutStep() }
+        isOverdue = !distant.isEmpty
         var step = PutStep()
         for position in outstanding & map.replicas {
             step.sendToFallbacks = step.sendToFallbacks | addFallback(for: position)
@@ -234,15 +242,20 @@ public struct PutCoordination: Sendable {
     }
 
     private var shortfall: (required: Int, available: Int)? {
-        if outstanding.isEmpty, sufficeAsLastResort(represented, durable: durable.count) { return nil }
-        return shortfall(represented, primaries: (acknowledged & map.owners).count, durable: durable.count)
+        if isOverdue || (outstanding - distant).isEmpty, sufficeAsLastResort(represented, durable: durable.count) {
+            return nil
+        }
+        return shortfall(
+            represented - distant, primaries: (acknowledged & map.owners).count, durable: (durable - distant).count)
     }
+
+    private var hasLastResort: Bool { isSloppy && requirement.primaries == 0 }
 
     /// Whether there are W copies if new and former owners count for each other. Without the change of the membership,
     /// one would have been the fallback of the other, and the change must not make a key unwritable.
     private func sufficeAsLastResort(_ represented: PositionSet, durable: Int) -> Bool {
-        isSloppy && requirement.primaries == 0 && durable >= requirement.durable
-            && (represented & map.replicas).count >= requirement.owners
+        (hasLastResort || !distant.isEmpty && PlantedBug.strictWriteCountsOtherSites.isPlanted)
+            && durable >= requirement.durable && (represented & recipients).count >= requirement.owners
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.
@@ -270,7 +283,7 @@ public struct PutCoordination: Sendable {
         guard isPrepared else { return step }
         if !hasReplied {
             if let (required, available) = shortfall {
-                if outstanding.isEmpty {
+                if (hasLastResort ? outstanding : outstanding - distant).isEmpty {
                     hasReplied = true
                     step.reply = .unavailable(required: required, available: available, .unknown)
                 }
@@ -293,7 +306,8 @@ public struct PutCoordination: Sendable {
     private func replicasToHint() -> PositionSet {
         if PlantedBug.missedWriteLeavesNoHint.isPlanted { return [] }
         guard isPrepared, map.owners.contains(own) else { return [] }
-        return map.replicas - represented - refused - PositionSet(own)
+        if PlantedBug.otherSitesGetNoHints.isPlanted { return map.replicas - represented - refused - PositionSet(own) }
+        return recipients - represented - refused - PositionSet(own)
     }
 
     private func merge(_ first: PutStep, _ second: PutStep) -> PutStep {

@@ -1,4 +1,5 @@
 import Hashing
+import PlantedBugs
 public import StateMachines
 
 /// What some changes to a membership would do, so that an operator can decide.
@@ -53,8 +54,10 @@ public struct MembershipPlan: Hashable, Sendable {
     /// The number of partitions of which a quorum of the copies is removed, with those removed earlier and not restored
     /// yet. The remaining copies may lack acknowledged writes.
     public let partitionsLosingQuorum: Int
-    /// The same, if the members that cannot be reached have lost their copies too. Only an operator may apply a plan
-    /// with such partitions.
+    /// The same for the copies at one site, which may be the only ones with its local writes.
+    package let partitionsLosingLocalQuorum: Int
+    /// The number of partitions that lose either quorum if the members that cannot be reached have lost their copies
+    /// too. Only an operator may apply a plan with such partitions.
     package let partitionsAtRisk: Int
     /// The membership after the changes. To apply the plan, merge it.
     public let result: Membership
@@ -128,7 +131,10 @@ public struct MembershipPlan: Hashable, Sendable {
         moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0
         partitionsLosingQuorum = losingQuorum
-        partitionsAtRisk = Self.countLosingQuorum(from: before, to: after) { copies[Int($0.index)] }
+        partitionsLosingLocalQuorum = Self.countLosingLocalQuorum(from: before, to: after) { _ in true }
+        partitionsAtRisk = max(
+            Self.countLosingQuorum(from: before, to: after) { copies[Int($0.index)] },
+            Self.countLosingLocalQuorum(from: before, to: after) { reachable[Int($0)] })
         self.risks = risks
         result = changed
     }
@@ -142,6 +148,27 @@ public struct MembershipPlan: Hashable, Sendable {
             let had: ReplicaSet = before.replicas(of: partition)
             return after.replicas(of: partition).holderCount < had.holderCount
                 && max(had.holderCount, had.ownerCount) - copies(partition) > had.ownerCount / 2
+        }
+    }
+
+    /// Counts the same within each site. A copy remains only if its member `counts`.
+    private static func countLosingLocalQuorum(
+        from before: HashRing, to after: HashRing, counting counts: (MemberIndex) -> Bool
+    ) -> Int {
+        guard before.configuration.replicas > Site.leastOwners, !PlantedBug.removalIgnoresLocalWrites.isPlanted
+        else { return 0 }
+        let sites: [(before: Site, after: Site)] = Set(before.members.map(\.effectiveZone)).map {
+            (Site(zone: $0, in: before), Site(zone: $0, in: after))
+        }
+        return after.partitions.count { partition in
+            sites.contains { site in
+                guard let owners = site.before.protectedOwnerCount(among: before.replicas(of: partition)) else {
+                    return false
+                }
+                let had: Int = site.before.holders(among: before.replicas(of: partition)).count
+                let has: [MemberIndex] = site.after.holders(among: after.replicas(of: partition))
+                return has.count < had && max(had, owners) - has.count(where: counts) > owners / 2
+            }
         }
     }
 

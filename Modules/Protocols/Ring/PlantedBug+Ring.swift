@@ -29,4 +29,8 @@ extension PlantedBug {
     /// While a partition moves, writes need a quorum of its holders but not of its owners, and a former owner stops
     /// being a holder as soon as the new ones are holders (riak_kv#1754).
     package static var ownersAreNotCounted: PlantedBug { PlantedBug() }
+    /// Two of the three owners at a site are evicted or replaced, although only they may have a local write.
+    package static var removalIgnoresLocalWrites: PlantedBug { PlantedBug() }
+    /// The larger of two sites gets four owners of some partitions, and the smaller one two.
+    package static var sitesGetUnequalShares: PlantedBug { PlantedBug() }
 }

@@ -1,3 +1,5 @@
+import PlantedBugs
+
 /// The number of partitions that each member should own: proportional to its weight, as far as owners can still be
 /// distinct and in distinct zones.
 ///
@@ -29,8 +31,9 @@ struct Shares: Sendable {
         while sizes.reduce(0, { $0 + min($1, height) }) < replicas {
             height += 1
         }
+        let slack: Int = PlantedBug.sitesGetUnequalShares.isPlanted && height > 2 ? 1 : 0
         lower = sizes.map { min($0, max(0, height - 1)) }
-        upper = sizes.map { min($0, height) }
+        upper = sizes.map { min($0, height + slack) }
 
         let whole = UInt64(partitions) << 16
         let (lower, upper) = (lower, upper)

@@ -66,7 +66,10 @@ struct BulkCopyScheduler: Sendable {
         sources.filter { source in
             view.supports(.bulkCopy, at: source.node) && !running.contains { $0.source == source.node }
         }
-        .map { (node: $0.node, share: $0.wanted.intersection(partitions)) }
+        .map { source in
+            let nearer: PartitionSet = source.partitionsLeft(toSiteAmong: sources, view)
+            return (node: source.node, share: source.wanted.intersection(partitions).subtracting(nearer))
+        }
         .filter { !$0.share.isEmpty }
         .max { $0.share.count < $1.share.count }
     }

@@ -83,23 +83,28 @@ struct PullScheduler: Sendable {
 
     /// Whether all reachable holders of a partition have been read, and their copies meet every write quorum.
     ///
-    /// In a join with N=3, all three holders are read, or two if one is down.
+    /// In a join with N=3, all three holders are read, or two if one is down. The same holds within this node's
+    /// site, whose local writes may be nowhere else.
     func isComplete(_ partition: PartitionID, _ view: TransferView) -> Bool {
         let holders = view.holders(of: partition).filter { $0 != view.own }
-        var copies = 0
+        var read: [NodeID] = []
         for holder in holders {
             if let source = sources.first(where: { $0.node == holder }), source.done.contains(partition) {
                 if PlantedBug.partitionIsClaimedTooEarly.isPlanted { return true }
-                if source.counts(for: partition) { copies += 1 }
+                if source.counts(for: partition) { read.append(holder) }
             } else if view.isReachable(holder) {
                 return false
             }
         }
-        let owners = view.owners(of: partition).count
-        guard view.held.contains(partition) else {
-            return copies >= InboundTransfer.requiredCopies(owners: owners, holders: holders.count)
+        func required(_ owners: Int, _ holders: Int) -> Int {
+            view.held.contains(partition)
+                ? DamageRepair.requiredCopies(owners: owners, otherHolders: holders)
+                : InboundTransfer.requiredCopies(owners: owners, holders: holders)
         }
-        return copies >= DamageRepair.requiredCopies(owners: owners, otherHolders: holders.count)
+        guard read.count >= required(view.owners(of: partition).count, holders.count) else { return false }
+        guard let owners = view.siteOwnerCount(of: partition), !PlantedBug.claimIgnoresLocalWrites.isPlanted
+        else { return true }
+        return read.count(where: view.isInSite) >= required(owners, holders.count(where: view.isInSite))
     }
 
     // MARK: - The next pulls
@@ -162,6 +167,7 @@ struct PullScheduler: Sendable {
     /// Returns the partitions that can be read from a source, because no bulk copy or reachable source has them.
     private func available(from source: PullSource, copying: PartitionSet, _ view: TransferView) -> PartitionSet {
         var result: PartitionSet = source.wanted.subtracting(copying)
+        result.subtract(source.partitionsLeft(toSiteAmong: sources, view))
         for other in sources where other.node != source.node && view.isReachable(other.node) {
             result.subtract(other.pass)
         }

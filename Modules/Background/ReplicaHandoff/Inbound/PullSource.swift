@@ -322,3 +322,16 @@ struct PullSource: Sendable {
         unsound.keepOnly(done)
     }
 }
+
+extension PullSource {
+    /// Returns the partitions that a source at another site does not send yet, because one at this node's site can.
+    /// Then only what that one lacks crosses the link.
+    func partitionsLeft(toSiteAmong sources: [PullSource], _ view: TransferView) -> PartitionSet {
+        var nearer: PartitionSet = .none(of: view.partitionCount)
+        guard view.hasSite, !view.isInSite(node) else { return nearer }
+        for other in sources where view.isInSite(other.node) && view.isReachable(other.node) {
+            nearer.formUnion(other.wanted.subtracting(other.done))
+        }
+        return nearer
+    }
+}

@@ -23,7 +23,8 @@ enum GivingWay {
         guard command.operation.givesWay == .withoutMajority, isEnough else {
             // `withoutVote`, as for a Redis `DEL`, or a W above a majority: only a read, unless that finds a vote.
             let recipient: ReadRecipient = .callerUnlessVoted(caller, command.operation, deadline: deadline)
-            return .read(Read(request(forVoteOn: command.key), for: recipient, began: now, deadline: deadline))
+            let get: GetRequest = request(forVoteOn: command.key, of: context.configuration.readsLocally ? .local : nil)
+            return .read(Read(get, for: recipient, began: now, deadline: deadline))
         }
         // The other half is for the read, and for the sender's plain write.
         let half: Instant = now.advanced(byNanoseconds: now.nanoseconds(to: deadline) / 2)
@@ -46,10 +47,12 @@ enum GivingWay {
         let (owners, now): (Int, Instant) = (ownerCount(at: put.token, in: context.view), context.now)
         let (read, write): (QuorumSize, QuorumSize) = (context.configuration.read, context.configuration.write)
         let size: QuorumSize = write.resolved(owners: owners) < read.resolved(owners: owners) ? write : read
+        let level = QuorumLevel(
+            size, isLocal: context.configuration.readsLocally || context.configuration.writesLocally)
         let deadline: Instant = put.deadline.advanced(byNanoseconds: put.began.nanoseconds(to: put.deadline))
         let patience: Int64 = min(now.nanoseconds(to: deadline) / 2, 2 * context.configuration.fallbackDelay)
         return Read(
-            request(forVoteOn: put.key, of: size), for: .callerUnlessVoted(put.caller, operation, deadline: deadline),
+            request(forVoteOn: put.key, of: level), for: .callerUnlessVoted(put.caller, operation, deadline: deadline),
             began: now, deadline: isBlind(operation) ? now.advanced(byNanoseconds: patience) : deadline)
     }
 
@@ -77,9 +80,9 @@ enum GivingWay {
     }
 
     /// Returns the read that looks for a vote. It prefers the replicas that cannot have forgotten one.
-    private static func request(forVoteOn key: ByteBuffer, of size: QuorumSize? = nil) -> GetRequest {
-        var request: GetRequest = GetRequest(key: key, options: RequestOptions(read: size))
-        request.isStrictForRegisters = true
+    private static func request(forVoteOn key: ByteBuffer, of level: QuorumLevel?) -> GetRequest {
+        var request: GetRequest = GetRequest(key: key)
+        (request.options.readLevel, request.isStrictForRegisters) = (level, true)
         return request
     }
 }

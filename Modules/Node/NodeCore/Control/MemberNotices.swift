@@ -87,13 +87,7 @@ final class MemberNotices {
         let view = cluster.published
         var found: Set<NodeID> = []
         if !cluster.reachability.unreachable.isEmpty {
-            for partition in view.owned.subtracting(view.held) {
-                let holders = view.holders(of: partition)
-                let silent = holders.filter { !view.isReachable($0) }
-                let needed = InboundTransfer.requiredCopies(
-                    owners: view.owners(of: partition).count, holders: holders.count)
-                if holders.count - silent.count < needed { found.formUnion(silent) }
-            }
+            for partition in view.owned.subtracting(view.held) { found.formUnion(view.awaitedHolders(of: partition)) }
         }
         guard found != Set(awaitedHolders) else { return }
         awaitedHolders = found.sorted()

@@ -24,6 +24,13 @@ public struct ListingConfiguration: Sendable {
 
     /// Creates a configuration with the default values.
     public init() {}
+
+    /// Returns R of a listing.
+    func read(for options: RequestOptions) -> QuorumLevel {
+        var options: RequestOptions = options
+        if readsLocally { options.readLocallyByDefault() }
+        return options.readLevel ?? .size(read)
+    }
 }
 
 /// The identifier of a scan for a page, which its answer carries back.
@@ -120,6 +127,9 @@ struct Lister<Draft: ListingDraft>: StateMachine {
 
     private func refusal(of request: Draft.Request) -> RequestFailure? {
         if let flaw = Draft.refusal(of: request, in: view) { return flaw }
+        if let refusal = view.refusalOfLocalQuorums, configuration.read(for: Draft.options(of: request)) == .local {
+            return .invalid(refusal)
+        }
         return pages.count < configuration.pageLimit ? nil : .busy(retryAfterMilliseconds: 100)
     }
 }

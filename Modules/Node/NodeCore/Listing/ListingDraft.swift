@@ -19,7 +19,7 @@ protocol ListingDraft {
     /// Returns why a request is rejected under a view, or `nil` if it is valid.
     static func refusal(of request: Request, in view: ClusterView) -> RequestFailure?
 
-    init(_ request: Request, read: QuorumSize, view: ClusterView)
+    init(_ request: Request, read: QuorumLevel, view: ClusterView)
 
     var view: ClusterView { get }
 
@@ -64,6 +64,8 @@ struct ScanTally {
         let required: Int
         let available: Int
         let missing: [MissingMember]
+        /// The size of the local quorum, if only the replicas of one site were asked.
+        var localQuorum: Int?
         /// Whether replicas have answered, but cannot read the record.
         var isDamage: Bool = false
         /// The key of that record, if it is known.
@@ -72,14 +74,18 @@ struct ScanTally {
 
     private let ring: HashRing
     private let read: QuorumSize
+    /// The site of a local listing. Otherwise it has no members, and so leaves out no replica.
+    private let site: Site
     private let primaryRead: QuorumSize?
     /// The members that have scanned the partitions which they own or hold. Never iterated.
     private var answered: Set<MemberIndex> = []
     /// For each member, the number of scans that it was to do and has not answered.
     private var openScans: [Int]
 
-    init(_ ring: HashRing, read: QuorumSize, primaryRead: QuorumSize?) {
-        (self.ring, self.read, self.primaryRead) = (ring, read, primaryRead)
+    init(_ view: ClusterView, read: QuorumLevel, primaryRead: QuorumSize?) {
+        (ring, self.read, site, self.primaryRead) = (
+            view.ring, read.size, read == .local ? view.site : Site(), primaryRead
+        )
         openScans = Array(repeating: 0, count: ring.members.count)
     }
 
@@ -87,13 +93,17 @@ struct ScanTally {
     mutating func plan(_ part: Part, of indices: ClosedRange<UInt32>) -> [(MemberIndex, PartitionSet)] {
         var all: PartitionSet = .none(of: ring.configuration.partitions)
         var replicated: [PartitionSet] = Array(repeating: all, count: ring.members.count)
+        // The partitions that the members of other sites scan too.
+        var shared: PartitionSet = all
         for index in indices {
             let partition: PartitionID = PartitionID(index: index)
             all.insert(partition)
+            if site.outsiders(among: ring.replicas(of: partition)) == 0 { shared.insert(partition) }
             for member in ring.replicas(of: partition) { replicated[Int(member)].insert(partition) }
         }
         return replicated.enumerated().compactMap { index, own in
-            let wanted: PartitionSet = part == .replicas ? own : all.subtracting(own)
+            let scanned: PartitionSet = site.contains(MemberIndex(index)) ? all : shared
+            let wanted: PartitionSet = part == .replicas ? scanned.intersection(own) : scanned.subtracting(own)
             guard !wanted.isEmpty else { return nil }
             openScans[index] += 1
             return (MemberIndex(index), wanted)
@@ -112,16 +122,17 @@ struct ScanTally {
         for (position, member) in replicas.enumerated() where answered.contains(member) && !damaged.contains(member) {
             present.insert(position)
         }
-        let map: ReplicaMap = ReplicaMap(
-            owners: PositionSet(first: replicas.ownerCount), holders: PositionSet(bits: replicas.holdsMask),
-            fallbacks: [], reachable: present)
+        let distant: PositionSet = PositionSet(bits: site.outsiders(among: replicas))
+        let map: ReplicaMap = ReplicaMap(of: replicas, without: distant, reachable: present)
         let requirement: QuorumRequirement = .read(read, primaries: primaryRead, map: map)
         func check(among positions: PositionSet, required: Int) -> Gap? {
             let available: Int = (positions & present).count
             guard available < required else { return nil }
             let missing: [MissingMember] = (positions - present).map { ring.missingMember(at: Int(replicas[$0])) }
             return Gap(
-                token: token, required: required, available: available, missing: missing, isDamage: !damaged.isEmpty)
+                token: token, required: required, available: available, missing: missing,
+                localQuorum: distant.isEmpty ? nil : read.resolved(owners: map.owners.count), isDamage: !damaged.isEmpty
+            )
         }
         return check(among: map.holders, required: requirement.holders)
             ?? check(among: map.owners, required: max(requirement.owners, requirement.primaries))

@@ -32,6 +32,8 @@ struct PageCoordination<Draft: ListingDraft> {
     private let time: UInt64
     private let deadline: Instant
 
+    /// R. A sloppy page that lacks its local quorum goes on with as many holders of any site.
+    private var read: QuorumLevel
     private var phase = Phase.pausing
     private var draft: Draft
     private var attempts = 0
@@ -58,7 +60,8 @@ struct PageCoordination<Draft: ListingDraft> {
         self.time = time
         let timeout = Draft.options(of: request).timeout.map { Duration.nanoseconds($0) } ?? configuration.timeout
         deadline = now.advanced(by: min(max(timeout, .milliseconds(1)), RequestOptions.timeoutLimit))
-        draft = Draft(request, read: Draft.options(of: request).read ?? configuration.read, view: view)
+        read = configuration.read(for: Draft.options(of: request))
+        draft = Draft(request, read: read, view: view)
         alarm = now
     }
 
@@ -66,7 +69,7 @@ struct PageCoordination<Draft: ListingDraft> {
     mutating func begin(in view: ClusterView, at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
         attempts += 1
         mayImprove = false
-        draft = Draft(request, read: Draft.options(of: request).read ?? configuration.read, view: view)
+        draft = Draft(request, read: read, view: view)
         scan(Draft.options(of: request).sloppy ? .strays : .replicas, at: now, into: &effects)
     }
 
@@ -132,6 +135,11 @@ struct PageCoordination<Draft: ListingDraft> {
         guard isOverdue || outstanding.allSatisfy({ view.sick.hasSlowDisk(view.id(of: $0)) }) else { return }
         guard phase != .scanning(.strays) else { return scan(.replicas, at: now, into: &effects) }
         let gap = draft.gap
+        let options: RequestOptions = Draft.options(of: request)
+        if let size = gap?.localQuorum, options.sloppy, options.primaryRead == nil, now < deadline {
+            (read, phase, alarm) = (.size(.count(UInt8(size))), .pausing, now)
+            return
+        }
         // Slow members may still close a gap. But if another attempt may close it too, it does not wait for them.
         guard gap == nil || outstanding.isEmpty || mayImprove || now >= deadline else { return }
 

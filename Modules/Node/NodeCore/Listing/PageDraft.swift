@@ -36,7 +36,7 @@ struct PageDraft: ListingDraft {
         request.flaw ?? (view.ring.ownerCount > 0 ? request.options.flawOfRead(owners: view.ring.ownerCount) : nil)
     }
 
-    init(_ request: ListRequest, read: QuorumSize, view: ClusterView) {
+    init(_ request: ListRequest, read: QuorumLevel, view: ClusterView) {
         let possible: ClosedRange<UInt64> = ClosedKeys.tokens(withPrefix: request.prefix)
         var request: ListRequest = request
         request.cursor = max(request.cursor, possible.lowerBound)
@@ -46,7 +46,7 @@ struct PageDraft: ListingDraft {
         let first = view.ring.tokenSpace.partition(of: request.cursor).index
         let end = min(first + Self.partitionLimit, UInt32(view.ring.configuration.partitions))
         last = min(view.ring.tokens(of: PartitionID(index: end - 1)).upperBound, lastPossible)
-        tally = ScanTally(view.ring, read: read, primaryRead: request.options.primaryRead)
+        tally = ScanTally(view, read: read, primaryRead: request.options.primaryRead)
     }
 
     mutating func plan(_ part: ScanTally.Part) -> [(member: MemberIndex, scan: KeyScan)] {

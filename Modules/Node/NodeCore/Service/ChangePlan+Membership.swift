@@ -31,6 +31,11 @@ extension ChangePlan {
                 Wording.count(
                     plan.partitionsLosingQuorum, "partition loses most of its", "partitions lose most of their")
                     + " copies: writes that only the removed members have are lost, even if they were acknowledged")
+        } else if plan.partitionsLosingLocalQuorum > 0 {
+            warnings.append(
+                Wording.count(
+                    plan.partitionsLosingLocalQuorum, "partition loses most of its", "partitions lose most of their")
+                    + " copies at one site: local writes that have not reached another site are lost")
         }
         let risks = MembershipPlan.Risk.allCases.compactMap { risk in
             plan.risks[risk].map { Risk(risk: risk.rawValue, detail: risk.detail($0)) }

@@ -200,11 +200,17 @@ public struct RequestShard {
         }
         let (now, deadline): (Instant, Instant) = (context.now, context.deadline(after: request.timeout))
         switch request {
-        case .get(let get):
+        case .get(var get):
+            if configuration.readsLocally { get.options.readLocallyByDefault() }
             begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
         case .put(var put):
-            if put.dropsContextIfHealthy, view.reachesAllReplicas(of: put.key, despite: down) {
-                (put.seeing, put.precondition) = (.everythingHere, .present)
+            if configuration.writesLocally { put.options.writeLocallyByDefault() }
+            if put.dropsContextIfHealthy {
+                let token: Token = view.ring.tokenSpace.token(of: put.key)
+                let map: ReplicaMap = context.plan(for: token, isLocal: put.options.writesLocally).map
+                if (map.replicas - map.reachable).isEmpty {
+                    (put.seeing, put.precondition) = (.everythingHere, .present)
+                }
             }
             route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
         case .atomic(let command) where command.operation.givesWay != .never:
@@ -216,7 +222,10 @@ public struct RequestShard {
 
     private mutating func begin(_ read: Read, _ context: inout ShardContext) {
         let token: Token = view.ring.tokenSpace.token(of: read.request.key)
-        let plan: ReplicaPlan = context.plan(for: token)
+        let plan: ReplicaPlan = context.plan(for: token, isLocal: read.request.options.readsLocally)
+        if read.request.options.readsLocally, let refusal = view.refusalOfLocalQuorums {
+            return read.recipient.fail(with: .invalid(refusal), &context)
+        }
         if !plan.map.owners.isEmpty, let flaw = read.request.options.flawOfRead(owners: plan.map.owners.count) {
             return read.recipient.fail(with: KeyFailure(flaw), &context)
         }
@@ -226,7 +235,7 @@ public struct RequestShard {
 
     /// Chooses the coordinator of a write, and passes the write to it.
     private mutating func route(_ put: ReceivedPut, _ context: inout ShardContext) {
-        var plan: ReplicaPlan = context.plan(for: put.token)
+        var plan: ReplicaPlan = context.plan(for: put)
         if let failure = put.refusal(under: plan, configuration) { return context.fail(put, with: failure) }
         if let end = MemberRanking.endOfPause(for: put, under: plan, at: context.now),
             paused.insert(put, alarm: end) != nil
@@ -238,6 +247,7 @@ public struct RequestShard {
             return context.fail(put, with: put.lackOfOwners(in: plan, configuration))
         }
         if PlantedBug.receivingOwnerCoordinates.isPlanted, put.replacesUnseen { chosen = plan.ownPosition ?? chosen }
+        if PlantedBug.sitesShareFirstOwner.isPlanted, plan.isLocal, plan.distantHolders.contains(0) { chosen = 0 }
         if plan.node(at: chosen) == view.own {
             coordinate(Assignment(put: put, plan: plan, own: chosen), &context)
         } else {
@@ -264,6 +274,7 @@ public struct RequestShard {
         case .coordinate(let assignment): coordinate(assignment, &context)
         case .coordinateElsewhere(let assignment, let failure): forwards.begin(after: assignment, failure, &context)
         case .read(let read): begin(read, &context)
+        case .informed(let slot, let object, let failure): puts.store(slot, informedBy: object, failure, &context)
         case .recovered(let slot, let object, let failure): puts.retry(slot, with: object, failure, &context)
         case .notRecovered(let slot, let failure): puts.abandon(slot, with: failure, &context)
         case .investigate(let inquiry): replacedPuts.begin(inquiry, &context)

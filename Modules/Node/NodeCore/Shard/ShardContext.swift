@@ -13,6 +13,8 @@ enum Referral {
     /// Look for another coordinator, because this node has rejected the write without any effect.
     case coordinateElsewhere(Assignment, KeyFailure)
     case read(Read)
+    /// Go on with a local put after its read, with what its own copy lacks, and the reason if too few have answered.
+    case informed(SlotID, Object?, KeyFailure?)
     /// Retry a put whose local copy is damaged, with what the other replicas have, or the reason why too few answered.
     case recovered(SlotID, Object?, KeyFailure?)
     /// Fail such a put, because its read could not begin.
@@ -44,7 +46,11 @@ struct ShardContext: ~Copyable {
 
     mutating func refer(_ referral: Referral) { referrals.append(referral) }
 
-    func plan(for token: Token) -> ReplicaPlan { ReplicaPlan(view: view, token: token, down: down) }
+    func plan(for token: Token, isLocal: Bool) -> ReplicaPlan {
+        ReplicaPlan(view: view, token: token, down: down, isLocal: isLocal)
+    }
+
+    func plan(for put: ReceivedPut) -> ReplicaPlan { plan(for: put.token, isLocal: put.options.writesLocally) }
 
     // MARK: - Times
 
@@ -109,7 +115,7 @@ struct ShardContext: ~Copyable {
         } else if let operation = put.request.operation, GivingWay.follows(response, to: operation) {
             refer(.read(GivingWay.read(after: put, operation, self)))
         } else {
-            emit(.reply(response, to: put.caller))
+            emit(.reply(put.addingLocalWrites(to: response), to: put.caller))
         }
     }
 

@@ -7,6 +7,8 @@ public struct ClientWrite: Sendable {
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
+        /// The first stage of a local write, which also replaces this copy of other replicas of its site.
+        case informed(by: Object)
         /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
         case replica(Object)
         /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
@@ -83,7 +85,7 @@ public struct ClientWrite: Sendable {
         get { box.fields.recovered }
         set { ownBox().fields.recovered = newValue }
     }
-    /// The generation under which ``recovered`` was read, or the object of the stage `replica`.
+    /// The generation under which ``recovered`` was read, or the object of the stages `informed` and `replica`.
     public var generation: ReapGeneration {
         get { box.fields.generation }
         set { ownBox().fields.generation = newValue }
@@ -95,9 +97,14 @@ public struct ClientWrite: Sendable {
         set { ownBox().fields.latest = newValue }
     }
 
+    /// What the first stage adds to the local copy.
+    var copyOfOthers: Object? {
+        if case .informed(let object) = stage { object } else { recovered }
+    }
+
     /// The size of the key, the value and the context that comes with them in memory, in bytes.
     package var variableByteCount: Int {
-        let object: Object? = if case .replica(let object) = stage { object } else { recovered }
+        let object: Object? = if case .replica(let object) = stage { object } else { copyOfOthers }
         return key.readableBytes + content.byteCount + (object?.context.entryCount ?? 0) * 32
     }
 

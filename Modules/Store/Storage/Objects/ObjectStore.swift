@@ -104,7 +104,7 @@ public final class ObjectStore {
             switch consume operation {
             case .write(let write):
                 switch write.stage {
-                case .first, .second, .backdated:
+                case .first, .informed, .second, .backdated:
                     return try writer.write(write, wall: wall, through: &gate, into: &batch)
                 case .discard:
                     return try discard(write, under: reader.generation) ?? PageDiscarder.coordinated

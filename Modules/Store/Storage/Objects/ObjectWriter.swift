@@ -23,12 +23,13 @@ struct ObjectWriter {
         _ write: ClientWrite, wall: UInt64, through writeGate: inout WriteGate, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
         try writeGate.admit()
-        if let refusal = reader.refusal(ofCopyFrom: write.recovered == nil ? reader.generation : write.generation) {
+        let others: Object? = write.copyOfOthers
+        if let refusal = reader.refusal(ofCopyFrom: others == nil ? reader.generation : write.generation) {
             return .refused(refusal)
         }
         var copy = try batch.localCopy(token: write.token, key: write.key)
         var object = copy.object ?? Object()
-        if let recovered = write.recovered { object.merge(recovered) }
+        if let others { object.merge(others) }
         let isDelete = write.content == .tombstone
         let byteCount = write.key.readableBytes + write.content.byteCount + (isDelete ? 0 : object.encodedByteLimit)
         let isClosed: Bool = ClosedKeys.contains(write.key)
@@ -55,10 +56,10 @@ struct ObjectWriter {
         {
             return .refused(.overLimit(refusal))
         }
-        var incoming = write.recovered?.context ?? CausalContext()
+        var incoming = others?.context ?? CausalContext()
         if case .seen(let context) = write.seeing { incoming.merge(context) }
-        // What was recovered may have displaced a vote with this node's last dot.
-        let isNewLifetime = write.recovered != nil && object.hasRegister
+        // Their copy may have displaced a vote with this node's last dot.
+        let isNewLifetime = others != nil && object.hasRegister
         guard writeGate.mayIssueDots,
             let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
         else { return .refused(.busy) }
@@ -68,7 +69,7 @@ struct ObjectWriter {
         let timestamp: HybridTimestamp =
             switch final.stage {
             case .second(_, let given), .backdated(let given): given
-            case .first, .replica, .discard: clock.now(wall: wall)
+            case .first, .informed, .replica, .discard: clock.now(wall: wall)
             }
         let dot = object.write(
             final.content, expiry: final.expiry.time(from: wall), timestamp: timestamp,

@@ -168,7 +168,8 @@ extension WriteRequest {
     fileprivate func forwarded(timeout: Int64, defaultWrite: QuorumSize) -> WriteRequest {
         switch self {
         case .plain(var request):
-            (request.options.timeout, request.options.write) = (timeout, request.options.write ?? defaultWrite)
+            request.options.timeout = timeout
+            if !request.options.writesLocally { request.options.write = request.options.write ?? defaultWrite }
             return .plain(request)
         case .atomic(var command):
             command.timeout = timeout

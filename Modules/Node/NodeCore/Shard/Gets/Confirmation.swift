@@ -118,6 +118,6 @@ struct Confirmation {
     private var isSettled: Bool {
         guard read.request.followsRegisters, let copy, copy.hasAtomicWrite else { return true }
         return copy.hasVoted && copy.siblings.allSatisfy { $0.expiry == 0 }
-            && Round(map: plan.map, own: nil).isQuorum(agreeing)
+            && Round(map: plan.wholeMap, own: nil).isQuorum(agreeing)
     }
 }

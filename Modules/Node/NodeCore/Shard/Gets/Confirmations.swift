@@ -23,7 +23,7 @@ struct Confirmations {
     mutating func begin(
         _ read: Read, token: Token, under plan: ReplicaPlan, _ gets: inout Gets, _ context: inout ShardContext
     ) -> Bool {
-        guard case .caller = read.recipient, context.configuration.readsByHash, context.view.hasExtensionFields,
+        guard read.recipient.takesConfirmedCopy, context.configuration.readsByHash, context.view.hasExtensionFields,
             let own = plan.ownPosition
         else { return false }
         let requirement: QuorumRequirement = context.configuration.requirement(of: read.request, in: plan.map)
@@ -111,6 +111,7 @@ struct Confirmations {
 
     private mutating func finish(_ work: Confirmation, _ gets: inout Gets, _ context: inout ShardContext) {
         if !work.hasHedged { gets.hedge.record(inTime: work.agreeing.count, late: 0) }
+        if case .localPut(let slot, _) = work.read.recipient { return context.refer(.informed(slot, nil, nil)) }
         if let copy = work.copy, copy.hasRegister, let hash = work.hash {
             recentHeads.remember(copy, hash: hash, as: work.read.request.key, at: context.now)
         }

@@ -79,7 +79,9 @@ struct GetWork {
             map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
             reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
         // A page never changes, and the reads of a head are strict.
-        if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key) { coordination.writeBackIfHealthy() }
+        if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key), !read.recipient.isLocalPut {
+            coordination.writeBackIfHealthy()
+        }
         registers = RegisterWatch(of: request, needing: requirement, in: plan.map, plan.view.standing)
         fallbackTime = min(read.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
     }
@@ -126,19 +128,36 @@ struct GetWork {
         registers?.pass(deferred.copy, from: deferred.position, to: &coordination) ?? GetStep()
     }
 
+    /// The read that takes over if a sloppy one lacks its local quorum: as many holders, of any site. `nil` if there is
+    /// none.
+    var beyondSite: Read? {
+        var request: GetRequest = read.request
+        guard !plan.distantHolders.isEmpty, request.options.primaryRead == nil,
+            request.options.sloppy || PlantedBug.strictReadLeavesSite.isPlanted
+        else { return nil }
+        request.options.read = .count(UInt8(QuorumSize.quorum.resolved(owners: plan.map.owners.count)))
+        return Read(request, for: read.recipient, began: read.began, deadline: read.deadline)
+    }
+
     // MARK: - The result
 
     /// Passes the result to the client, or to the write that needed the read.
     func reply(_ outcome: GetOutcome, _ context: inout ShardContext) {
+        if case .unavailable = outcome, let wider = beyondSite { return context.refer(.read(wider)) }
         let response: KeyResponse = response(for: outcome)
+        var failure: KeyFailure? { if case .failed(let failure) = response { failure } else { nil } }
         switch read.recipient {
         case .caller(let caller):
             context.reply(response, toReader: caller)
         case .callerUnlessVoted(let caller, let operation, _):
             context.reply(GivingWay.response(to: operation, after: response, of: coordination), toReader: caller)
         case .damagedPut(let slot, _):
-            let failure: KeyFailure? = if case .failed(let failure) = response { failure } else { nil }
             context.refer(.recovered(slot, coordination.merged, failure))
+        case .localPut(let slot, _):
+            let news: Object? = coordination.merged.flatMap {
+                coordination.replicas(having: $0).contains(plan.ownPosition ?? -1) ? nil : $0
+            }
+            context.refer(.informed(slot, news, failure))
         case .replacedPut(let slot, _):
             // A vote hides the plain writes that it would replace, and may never be chosen.
             context.refer(.investigated(slot, coordination.merged?.hasRegister == true ? .absent : response))
@@ -148,7 +167,7 @@ struct GetWork {
     /// Sends the merged object to the replicas that were stale. Nobody waits for the outcome: if this fails, the next
     /// read that asks the replica repairs it.
     func repair(_ stale: PositionSet, _ context: inout ShardContext) {
-        guard let merged = coordination.merged, !stale.isEmpty else { return }
+        guard let merged = coordination.merged, !stale.isEmpty, !read.recipient.isLocalPut else { return }
         context.emit(.observe(.repaired(replicas: stale.count)))
         if context.configuration.isTraced { context.emit(.followUp(for: read.recipient.caller)) }
         for position in stale
@@ -212,16 +231,17 @@ struct GetWork {
             }
             let elapsed: UInt64 = UInt64(max(read.began.nanoseconds(to: context.now), 0) / 1_000_000)
             let wall: UInt64 = read.request.arrival.map { $0 + elapsed } ?? 0
-            guard registers.needsProposer(for: result, of: coordination, plan.map, at: wall) else { return false }
+            guard registers.needsProposer(for: result, of: coordination, plan.wholeMap, at: wall) else { return false }
             (operation, deadline) = (AtomicOperation(.none, readerTime: wall), read.deadline)
-        case .caller, .callerUnlessVoted, .damagedPut, .replacedPut:
+        case .caller, .callerUnlessVoted, .damagedPut, .localPut, .replacedPut:
             return false
         }
         // The proposer needs only a quorum, and so may miss a plain write that the read has seen.
         repair(coordination.staleReplicas(), &context)
         let put: ReceivedPut = ReceivedPut(
             .atomic(AtomicCommand(operation, on: read.request.key)), of: read.recipient.caller, under: context.view,
-            began: read.began, deadline: deadline)
+            began: read.began, deadline: deadline,
+            localWrites: plan.isLocal && operation.change == .none ? result.plain : nil)
         context.refer(.route(put))
         return true
     }
@@ -244,7 +264,8 @@ extension WorkTable<GetWork> {
 
 extension ShardConfiguration {
     func requirement(of request: GetRequest, in map: ReplicaMap) -> QuorumRequirement {
-        .read(request.options.read ?? read, primaries: request.options.primaryRead, map: map)
+        let size: QuorumSize = request.options.readsLocally ? .quorum : request.options.read ?? read
+        return .read(size, primaries: request.options.primaryRead, map: map)
     }
 }
 

@@ -191,6 +191,11 @@ struct Gets {
                 context.emit(.observe(.hedged))
                 advance(slot, &context) { $0.coordination.hedge() }
             case .fallback:
+                if !work.coordination.hasReplied, !work.coordination.isWritingBack, let wider = work.beyondSite {
+                    works.remove(slot)
+                    context.refer(.read(wider))
+                    continue
+                }
                 works.setAlarm(.deadline, at: work.read.deadline, of: slot)
                 works.change(slot) { $0.offerFallbacks(down: context.down) }
                 advance(slot, &context) { $0.coordination.useFallbacks() }
@@ -227,6 +232,11 @@ struct Gets {
             return
         }
         guard step.hasReply || !(step.writeBack | step.repair).isEmpty, let work = works[slot] else { return }
+        if work.read.recipient.isLocalPut {
+            // The answers are enough for it, without a write-back.
+            works.remove(slot)
+            return work.reply(step.reply ?? .found(work.coordination.merged ?? Object()), &context)
+        }
         if !step.writeBack.isEmpty { writeBack(to: step.writeBack, of: slot, work, &context) }
         replyAndRepair(step, work, &context)
         if step.isFinished {

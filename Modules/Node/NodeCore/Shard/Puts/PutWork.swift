@@ -25,6 +25,9 @@ struct PutWork {
     var coordination: PutCoordination
     var local = LocalWrite.preparing
     var reports = UnseenReports()
+    /// For a local write without a context, which reads in place of asking for reports: what that read has added to
+    /// the own copy, which is usually empty. `nil` for other writes.
+    var learned: Object?
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// Whether a replica has had no room for the page of a group.
@@ -36,13 +39,14 @@ struct PutWork {
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     private let rejectedBy: PositionSet
 
-    init(_ assignment: Assignment, generation: ReapGeneration, _ configuration: ShardConfiguration) {
+    init(_ assignment: Assignment, generation: ReapGeneration, learned: Object?, _ configuration: ShardConfiguration) {
         (put, plan, own, rejectedBy) = (assignment.put, assignment.plan, assignment.own, assignment.rejectedBy)
-        self.generation = generation
-        size = put.options.write ?? configuration.write
+        (self.generation, self.learned) = (generation, learned)
+        size = put.size(configuration)
         coordination = PutCoordination(
             map: plan.map, requirement: put.requirement(in: plan, configuration),
             isSloppy: put.options.sloppy || PlantedBug.strictWriteCountsFallbacks.isPlanted, own: own)
+        coordination.distant = plan.distant
     }
 
     var assignment: Assignment { Assignment(put: put, plan: plan, own: own, rejectedBy: rejectedBy) }
@@ -50,7 +54,7 @@ struct PutWork {
     /// Returns the write under another plan, with its object and the reports so far.
     func restarted(under plan: ReplicaPlan, own: Int, _ configuration: ShardConfiguration) -> PutWork {
         let assignment: Assignment = Assignment(put: put, plan: plan, own: own, rejectedBy: rejectedBy)
-        var again: PutWork = PutWork(assignment, generation: generation, configuration)
+        var again: PutWork = PutWork(assignment, generation: generation, learned: learned, configuration)
         (again.local, again.reports, again.lacksRoom) = (local, reports, lacksRoom)
         again.local.restart()
         return again
@@ -69,7 +73,34 @@ struct PutWork {
     }
 
     /// Whether replicas have to report what the object lacks (``UnseenReports``).
-    var asksForUnseen: Bool { put.replacesUnseen && !PlantedBug.staleCoordinatorIsTrusted.isPlanted }
+    var asksForUnseen: Bool {
+        put.replacesUnseen && (learned == nil || PlantedBug.localWriteAsksForReports.isPlanted)
+            && !PlantedBug.staleCoordinatorIsTrusted.isPlanted
+    }
+
+    /// Returns the read of a local quorum with which a local write without a context begins. A sloppy write can do
+    /// without it, and so gives it only a part of its time.
+    func readOfSite(as slot: SlotID, _ context: borrowing ShardContext) -> Read {
+        var request: GetRequest = GetRequest(key: put.key, options: RequestOptions(sloppy: put.options.sloppy))
+        request.options.readsLocally = true
+        let patience: Int64 = min(
+            context.now.nanoseconds(to: put.deadline) / 2, 2 * context.configuration.fallbackDelay)
+        let deadline: Instant = put.options.sloppy ? context.now.advanced(byNanoseconds: patience) : put.deadline
+        return Read(request, for: .localPut(slot, put.caller), began: context.now, deadline: deadline)
+    }
+
+    /// Returns the read of the other replicas for a write whose own copy is damaged. That copy has counted for usual
+    /// quorums too, so a local write asks the holders of all sites, as far as they can be reached.
+    func readOfOthers(as slot: SlotID, _ context: borrowing ShardContext) -> Read {
+        var request: GetRequest = GetRequest(key: put.key)
+        if plan.isLocal {
+            let whole: ReplicaMap = plan.wholeMap
+            let others: Int = ((whole.owners & whole.holders & whole.reachable) - PositionSet(own)).count
+            request.options.read = .count(UInt8(max(others, 1)))
+        }
+        let end: Instant = context.now.advanced(byNanoseconds: 2 * context.configuration.fallbackDelay)
+        return Read(request, for: .damagedPut(slot, put.caller), began: context.now, deadline: min(put.deadline, end))
+    }
 
     /// Sends the object to the replicas and fallbacks of a step, and stores its hints.
     func emitMessages(_ step: PutStep, as slot: SlotID, _ context: inout ShardContext) {

@@ -8,7 +8,8 @@ import Storage
 /// The plain writes that this node coordinates.
 ///
 /// ```
-///   begin ──► the local store gives it a dot ──► replicas answer ──► response, or a second write
+///   begin ──────────────────► the local store gives it a dot ──► replicas answer ──► response, or a second write
+///     └── read of the site ──┘   only a local write without a context, which never has a second write
 /// ```
 /// ``PutCoordination`` decides whom to send the object to, when to respond, and who gets a hint.
 struct Puts {
@@ -28,7 +29,7 @@ struct Puts {
 
     // MARK: - The local store
 
-    /// Passes a write to the local store.
+    /// Passes a write to the local store, or begins its read of the site.
     ///
     /// - Parameter recovered: What the other replicas have of the key, if the local copy is damaged, and a generation
     ///   from before they were asked.
@@ -37,20 +38,48 @@ struct Puts {
         _ context: inout ShardContext
     ) {
         let put: ReceivedPut = assignment.put
-        guard case .plain(let request) = put.request else { preconditionFailure("\(put.request) is not plain") }
         let generation: ReapGeneration = recovered?.generation ?? context.view.generation
-        let work: PutWork = PutWork(assignment, generation: generation, context.configuration)
+        let readsSite: Bool = assignment.plan.isLocal && put.replacesUnseen
+        let work: PutWork = PutWork(
+            assignment, generation: generation, learned: readsSite ? Object() : nil, context.configuration)
         guard let slot = works.insert(consume work, alarm: context.fallbackTime(before: put.deadline)) else {
             return context.fail(put, with: context.busy)
         }
         // The first step does nothing, unless too few replicas can be reached. Then the put fails at once.
         advance(slot, &context) { $0.coordination.begin() }
         guard works.contains(slot) else { return }
-        var write: ClientWrite = put.localWrite(request, recovered: recovered?.object, under: generation)
+        if readsSite, recovered == nil, !PlantedBug.localWriteReadsNothing.isPlanted, let work = works[slot] {
+            return context.refer(.read(work.readOfSite(as: slot, context)))
+        }
+        var write: ClientWrite = put.localWrite(recovered: recovered?.object, under: generation)
         if put.deletesPage, context.view.discardsPages, !PlantedBug.deadPageLeavesTombstone.isPlanted {
             write.stage = .discard
         }
         context.emit(.store(CallID(.puts, slot, position: assignment.own), .write(write)))
+        context.reportIfNotOwner(put.token)
+    }
+
+    /// Passes a local write to the local store, after the read of its site.
+    ///
+    /// - Parameter failure: Why that read has failed, if too few replicas have answered.
+    mutating func store(_ slot: SlotID, informedBy copy: Object?, _ failure: KeyFailure?, _ context: inout ShardContext)
+    {
+        guard
+            let (put, placement, own, generation) = works.read(
+                slot, { ($0.put, $0.plan.placement, $0.own, $0.generation) })
+        else { return }
+        if let failure, !put.options.sloppy { return abandon(slot, with: failure, &context) }
+        guard context.agrees(placement, about: put.token) else {
+            works.remove(slot)
+            guard put.isFromPeer else { return context.refer(.route(put)) }
+            return context.emit(.answerPeer(.differentView(context.view.ring.epoch), to: put.caller))
+        }
+        var write: ClientWrite = put.localWrite(recovered: nil, under: generation)
+        if let copy {
+            write.stage = .informed(by: copy)
+            works.change(slot) { $0.learned = copy }
+        }
+        context.emit(.store(CallID(.puts, slot, position: own), .write(write)))
         context.reportIfNotOwner(put.token)
     }
 
@@ -96,11 +125,7 @@ struct Puts {
         let put: ReceivedPut = work.put
         if case .storage(.damaged) = refusal, put.first == nil {
             // The local copy is damaged, so read those of the other replicas first.
-            let patience: Int64 = 2 * context.configuration.fallbackDelay
-            let read: Read = Read(
-                GetRequest(key: put.key), for: .damagedPut(slot, put.caller), began: context.now,
-                deadline: min(put.deadline, context.now.advanced(byNanoseconds: patience)))
-            return context.refer(.read(read))
+            return context.refer(.read(work.readOfOthers(as: slot, context)))
         }
         works.remove(slot)
         let failure = KeyFailure(refusal, of: put.key, retryAfter: context.configuration.retryAfterMilliseconds)
@@ -129,7 +154,9 @@ struct Puts {
             // Without their copies, this node cannot check the precondition.
             context.fail(work.put, with: failure)
         } else if context.agrees(work.plan.placement, about: work.put.token) {
-            begin(work.assignment, recovered: (recovered ?? Object(), work.generation), &context)
+            var object: Object = recovered ?? Object()
+            if let learned = work.learned { object.merge(learned) }
+            begin(work.assignment, recovered: (object, work.generation), &context)
         } else if work.put.isFromPeer {
             // The node that forwarded the write looks for another coordinator.
             context.fail(work.put, with: context.busy)
@@ -218,7 +245,7 @@ struct Puts {
             works.change(earlier) { $0.isStale = false }
             return works.setAlarm(put.deadline, of: earlier)
         }
-        var plan: ReplicaPlan = context.plan(for: put.token)
+        var plan: ReplicaPlan = context.plan(for: put)
         guard let own = plan.addOwnPosition(down: context.down) else {
             // This node has left, and is not even a fallback of the partition now. Its copy is a stray, which is sent
             // to the owners.
@@ -271,7 +298,7 @@ struct Puts {
             context.reply(response, to: put)
         case .writeAgain(let second):
             // No other node can take it over. The first write keeps its entry until its other replicas have answered.
-            var plan: ReplicaPlan = context.plan(for: second.token)
+            var plan: ReplicaPlan = context.plan(for: second)
             guard let own = plan.addOwnPosition(down: context.down) else {
                 return context.fail(second, with: second.lackOfOwners(in: plan, context.configuration))
             }

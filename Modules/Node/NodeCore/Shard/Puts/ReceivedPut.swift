@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import PlantedBugs
 import Ring
 import StateMachines
 import Storage
@@ -22,10 +23,13 @@ final class ReceivedPut: Sendable {
     let isFromPeer: Bool
     /// If this is a second write (``UnseenReports``), the first. That has taken effect, whatever becomes of this one.
     let first: LocalWrite.Made?
+    /// If a local read has become this atomic operation, the plain writes that it has found. The response gets them
+    /// too, because the proposer's majority need not meet a local quorum.
+    let localWrites: Object?
 
     init(
         _ request: WriteRequest, of caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
-        isFromPeer: Bool, first: LocalWrite.Made? = nil
+        isFromPeer: Bool, first: LocalWrite.Made? = nil, localWrites: Object? = nil
     ) {
         (self.request, key, options) = (request, request.key, request.options)
         self.caller = caller
@@ -34,16 +38,17 @@ final class ReceivedPut: Sendable {
         self.deadline = deadline
         self.latest = latest
         self.isFromPeer = isFromPeer
-        self.first = first
+        (self.first, self.localWrites) = (first, localWrites)
     }
 
     /// Creates the write of a client.
     convenience init(
-        _ request: WriteRequest, of caller: Caller, under view: ClusterView, began: Instant, deadline: Instant
+        _ request: WriteRequest, of caller: Caller, under view: ClusterView, began: Instant, deadline: Instant,
+        localWrites: Object? = nil
     ) {
         self.init(
             request, of: caller, token: view.ring.tokenSpace.token(of: request.key), began: began, deadline: deadline,
-            latest: deadline, isFromPeer: false)
+            latest: deadline, isFromPeer: false, localWrites: localWrites)
     }
 
     /// Whether this is a read that has become an atomic operation, and so can be repeated.
@@ -73,6 +78,7 @@ final class ReceivedPut: Sendable {
         if owners > 0, let flaw = options.flawOfWrite(owners: owners, isDurable: configuration.isDurable) {
             return KeyFailure(flaw)
         }
+        if options.writesLocally, let refusal = view.refusalOfLocalQuorums { return .invalid(refusal) }
         if let operation = request.operation, let failure = view.refusal(of: operation) { return failure }
         if let refusal = view.refusalOfGroups, ClosedKeys.contains(key) { return .invalid(refusal) }
         guard !view.discardsPages, buriesHead, let refusal = Capabilities.pageDiscards.refusal(by: view.ring.members)
@@ -80,10 +86,13 @@ final class ReceivedPut: Sendable {
         return .invalid("a lost root record cannot be replaced yet: \(refusal)")
     }
 
+    /// Returns W, among the members that count.
+    func size(_ configuration: ShardConfiguration) -> QuorumSize {
+        options.writesLocally ? .quorum : options.write ?? configuration.write
+    }
+
     func requirement(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> QuorumRequirement {
-        .write(
-            options.write ?? configuration.write, primaries: options.primaryWrite, durable: options.durableWrite,
-            map: plan.map)
+        .write(size(configuration), primaries: options.primaryWrite, durable: options.durableWrite, map: plan.map)
     }
 
     /// Returns the number of acknowledgements that the write needs, for failures.
@@ -99,13 +108,22 @@ final class ReceivedPut: Sendable {
     }
 
     /// Returns what the coordinator gives its own store, which answers with the object and its dot.
-    func localWrite(_ request: PutRequest, recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
+    func localWrite(recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
+        guard case .plain(let request) = request else { preconditionFailure("\(request) is not a plain write") }
         var write: ClientWrite = ClientWrite(
             token: token.value, key: request.key, content: request.content, seeing: request.seeing,
             precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
             latest: latest)
         if let first = first?.object.replacingWrite { write.stage = .second(after: first.dot, first.timestamp) }
         return write
+    }
+
+    /// Returns the response of a proposer, with the ``localWrites``.
+    func addingLocalWrites(to response: KeyResponse) -> KeyResponse {
+        guard var merged = localWrites, !merged.context.isEmpty, !PlantedBug.proposerHidesLocalWrites.isPlanted
+        else { return response }
+        if case .found(let object) = response { merged.merge(object) } else if response != .absent { return response }
+        return .found(merged)
     }
 
     /// Returns the response to a plain write that has succeeded.

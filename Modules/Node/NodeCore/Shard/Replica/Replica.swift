@@ -110,7 +110,7 @@ struct Replica {
             }
             latest = min(end, deadline)
         }
-        var plan: ReplicaPlan = context.plan(for: token)
+        var plan: ReplicaPlan = context.plan(for: token, isLocal: request.options.writesLocally)
         guard let own = plan.addOwnPosition(down: context.down) else {
             return reject(.differentView(context.view.ring.epoch))
         }

@@ -29,6 +29,9 @@ public final class ClusterView: Sendable {
     let hasFarMembers: Bool
     /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
     package let refusalOfGroups: String?
+    /// The same for local quorums.
+    let refusalOfLocalQuorums: String?
+    let site: Site
     let standing: Standing
     let sick: SickList
     let distances: Distances
@@ -65,6 +68,8 @@ public final class ClusterView: Sendable {
         discardsPages = ring.members.allSatisfy { $0.supports(.pageDiscards) }
         hasFarMembers = ring.members.allSatisfy { $0.supports(.farMembers) }
         refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
+        refusalOfLocalQuorums = Capabilities.localQuorums.refusal(by: ring.members).map { "local quorums: \($0)" }
+        site = Site(of: own, in: ring)
         self.generation = generation
         self.gossipAddresses = gossipAddresses
         self.ring = ring

@@ -9,9 +9,10 @@ import Storage
 ///
 /// Holders come first. Sick members come last among them, silent ones before those, and far ones before those. Equal
 /// members keep the order of the ring. A node does not prefer itself, so all choose the same coordinator for a key.
+/// A local request has only the members of its site in its map, and so each site has a first owner of its own.
 enum MemberRanking {
     /// Returns the position of the coordinator for a write. If no holder is left, it is another owner or, for a sloppy
-    /// write, a fallback. The plan gets its fallbacks when they are needed.
+    /// write, a fallback, and at last a holder of another site. The plan gets its fallbacks when they are needed.
     static func coordinator(
         of plan: inout ReplicaPlan, besides tried: PositionSet, isSloppy: Bool, down: DownNodes, at now: Instant,
         isSilent: (NodeID) -> Bool
@@ -21,6 +22,7 @@ enum MemberRanking {
         if ((plan.map.owners & plan.map.reachable) - tried).isEmpty { plan.addFallbacks(down: down) }
         let others: PositionSet = plan.map.owners | (isSloppy ? plan.map.fallbacks : [])
         return first(of: (others & plan.map.reachable) - tried, in: plan, at: now, isSilent: isSilent)
+            ?? first(of: isSloppy ? plan.distantHolders - tried : [], in: plan, at: now, isSilent: isSilent)
     }
 
     /// Returns the owners and holders that can be reached, in the order in which they would coordinate a write.
@@ -68,7 +70,9 @@ enum MemberRanking {
         for position in candidates {
             let node: NodeID = plan.node(at: position)
             let isSick: Bool = plan.view.sick.passesOver(node) && !PlantedBug.sickMemberCoordinates.isPlanted
-            let isFar: Bool = plan.view.distances.isFar(node, at: time) && !PlantedBug.farMemberCoordinates.isPlanted
+            // A member that is far from most others is still near its own site.
+            let isFar: Bool =
+                plan.view.distances.isFar(node, at: time) && !plan.isLocal && !PlantedBug.farMemberCoordinates.isPlanted
             let rank: Int = (isSick ? 4 : 0) + (isSilent(node) ? 2 : 0) + (isFar && plan.isHolder(position) ? 1 : 0)
             if rank == 0 { return position }
             if rank < best?.rank ?? .max { best = (position, rank) }

@@ -10,10 +10,13 @@ struct ReplicaPlan {
     let partition: PartitionID
     let replicas: ReplicaSet
     private(set) var fallbacks: [MemberIndex] = []
+    /// The members that count. With a local quorum, these are only those of this node's site.
     private(set) var map: ReplicaMap
+    /// The replicas of other sites, if the request has a local quorum.
+    let distant: PositionSet
 
     /// Creates the plan for the partition of `token`. It includes fallbacks only if a replica cannot be reached.
-    init(view: ClusterView, token: Token, down: DownNodes) {
+    init(view: ClusterView, token: Token, down: DownNodes, isLocal: Bool = false) {
         self.view = view
         partition = view.ring.partition(of: token)
         replicas = view.ring.replicas(of: partition)
@@ -22,13 +25,21 @@ struct ReplicaPlan {
         where view.isReachable(replicas[position]) && !down.contains(view.id(of: replicas[position])) {
             reachable.insert(position)
         }
-        map = ReplicaMap(
-            owners: PositionSet(first: replicas.ownerCount), holders: PositionSet(bits: replicas.holdsMask),
-            fallbacks: [], reachable: reachable)
-        if reachable.count < replicas.count || replicas.isEmpty {
+        distant = isLocal ? PositionSet(bits: view.site.outsiders(among: replicas)) : []
+        map = ReplicaMap(of: replicas, without: distant, reachable: reachable)
+        if (reachable | distant).count < replicas.count || replicas.isEmpty {
             addFallbacks(down: down)
         }
     }
+
+    /// Whether only the members of this node's site count.
+    var isLocal: Bool { !distant.isEmpty }
+
+    /// The owners and holders of all sites.
+    var wholeMap: ReplicaMap { ReplicaMap(of: replicas, without: [], reachable: map.reachable) }
+
+    /// The holders of other sites that can be reached, to which a sloppy request turns last.
+    var distantHolders: PositionSet { distant & map.reachable & PositionSet(bits: replicas.holdsMask) }
 
     /// This node's view of the partition, which requests to replicas carry.
     var placement: PlacementView {
@@ -42,7 +53,9 @@ struct ReplicaPlan {
 
     /// Returns the replicas and fallbacks that meet a condition.
     func positions(where isWanted: (NodeID) -> Bool) -> PositionSet {
-        (map.replicas | map.fallbacks).reduce(into: PositionSet()) { if isWanted(node(at: $1)) { $0.insert($1) } }
+        (map.replicas | distant | map.fallbacks).reduce(into: PositionSet()) {
+            if isWanted(node(at: $1)) { $0.insert($1) }
+        }
     }
 
     /// Returns the time in which all of these members can answer, in nanoseconds; 0 if they are near.
@@ -55,7 +68,9 @@ struct ReplicaPlan {
     @discardableResult
     mutating func addFallbacks(down: DownNodes) -> PositionSet {
         if fallbacks.isEmpty {
-            fallbacks = Array(view.ring.fallbacks(of: partition).prefix(PositionSet.capacity - replicas.count))
+            var all: [MemberIndex] = view.ring.fallbacks(of: partition)
+            if isLocal { all.removeAll { !view.site.contains($0) } }
+            fallbacks = Array(all.prefix(PositionSet.capacity - replicas.count))
             for (offset, member) in fallbacks.enumerated() {
                 map.fallbacks.insert(replicas.count + offset)
                 if view.isReachable(member), !down.contains(view.id(of: member)) {
@@ -105,10 +120,12 @@ struct ReplicaPlan {
     }
 }
 
-extension ClusterView {
-    func reachesAllReplicas(of key: ByteBuffer, despite down: DownNodes) -> Bool {
-        let map: ReplicaMap = ReplicaPlan(view: self, token: ring.tokenSpace.token(of: key), down: down).map
-        return (map.replicas - map.reachable).isEmpty
+extension ReplicaMap {
+    /// Creates the map of some replicas, without fallbacks.
+    init(of replicas: ReplicaSet, without distant: PositionSet, reachable: PositionSet) {
+        self.init(
+            owners: PositionSet(first: replicas.ownerCount) - distant,
+            holders: PositionSet(bits: replicas.holdsMask) - distant, fallbacks: [], reachable: reachable)
     }
 }
 
