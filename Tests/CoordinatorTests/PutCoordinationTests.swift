@@ -33,6 +33,45 @@ import Testing
         #expect(put.expire() == PutStep(hint: [1, 3], isFinished: true))
     }
 
+    /// Returns a put that is prepared at 0, whose site has 0 to 2. The other site has 3 to 5.
+    private func localPut(unreachable: PositionSet = [], isSloppy: Bool) -> (PutCoordination, PutStep) {
+        let map = ReplicaMap(
+            owners: [0, 1, 2], holders: [0, 1, 2], fallbacks: [], reachable: PositionSet(first: 6) - unreachable)
+        var put = PutCoordination(
+            map: map, requirement: .write(.quorum, primaries: nil, durable: nil, map: map), isSloppy: isSloppy, own: 0)
+        put.distant = [3, 4, 5]
+        let step = put.begin()
+        guard step.isEmpty else { return (put, step) }
+        let sent = put.prepared()
+        _ = put.acknowledge(0, isDurable: true)
+        return (put, sent)
+    }
+
+    @Test(arguments: [false, true]) func `a local write goes to all sites, and waits for its own`(isSloppy: Bool) {
+        var (put, step) = localPut(unreachable: [5], isSloppy: isSloppy)
+        #expect(step == PutStep(send: [1, 2, 3, 4]))
+        #expect(put.acknowledge(3, isDurable: true) == PutStep())
+        #expect(put.acknowledge(1, isDurable: true) == PutStep(reply: .written))
+        #expect(put.expire() == PutStep(hint: [2, 4, 5], isFinished: true))
+    }
+
+    @Test func `a sloppy local write counts other sites once its own has failed or is overdue`() {
+        var (put, _) = localPut(unreachable: [1, 2], isSloppy: true)
+        #expect(put.acknowledge(3, isDurable: true) == PutStep(reply: .written))
+        (put, _) = localPut(isSloppy: true)
+        #expect(put.acknowledge(3, isDurable: true) == PutStep())
+        #expect(put.useFallbacks() == PutStep(reply: .written))
+    }
+
+    @Test func `a strict local write fails with its site, and does not wait for the others`() {
+        let refusal = PutStep(reply: .unavailable(required: 2, available: 1, .notApplied), isFinished: true)
+        #expect(localPut(unreachable: [1, 2], isSloppy: false).1 == refusal)
+        var (put, _) = localPut(unreachable: [1], isSloppy: false)
+        #expect(put.acknowledge(3, isDurable: true) == PutStep())
+        #expect(put.useFallbacks() == PutStep())
+        #expect(put.fail(2) == PutStep(reply: .unavailable(required: 2, available: 1, .unknown)))
+    }
+
     @Test func `an owner that cannot be reached is replaced by a fallback, and needs no hint`() {
         var put = coordination(World(fallbacks: 1, unreachable: [1]))
         _ = put.begin()

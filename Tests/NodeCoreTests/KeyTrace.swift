@@ -45,9 +45,12 @@ final class KeyTrace: StoredTrace {
     private var lastTime = Instant.zero
 
     /// Creates a cluster, and begins the trace once it is idle.
-    init(nodes: Int, seed: UInt64 = 1) throws {
+    init(nodes: Int, seed: UInt64 = 1, sites: Int = 1) throws {
         cluster = try VirtualCluster.resting(nodes, seed: seed, partitions: 4) { options in
             options.shards = 1
+            if sites > 1, let ring = RingConfiguration(partitions: 4, replicas: 3 * sites) {
+                (options.ring, options.zones) = (ring, sites)
+            }
             options.packetDelay = (least: 200_000, spread: 1)
             options.commitDelay = (least: 500_000, spread: 1)
         }

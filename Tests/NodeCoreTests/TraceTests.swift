@@ -55,6 +55,26 @@ import VirtualDisk
             """)
     }
 
+    @Test func `a local put`() throws {
+        let trace = try KeyTrace(nodes: 6, sites: 2)
+        trace.put("apples", to: "a")
+        trace.run(.seconds(1))
+        for other in trace.cluster.hosts where other.index % 2 != trace.host("a") % 2 {
+            for host in trace.cluster.hosts where host.index % 2 != other.index % 2 {
+                trace.cluster.world.network.delays[World.pair(host.index, other.index)] = 10_000_000
+            }
+        }
+        trace.skip()
+        trace.put("pears", to: "a", .local)
+        trace.run(.seconds(1))
+        try trace.expect(
+            matches: "local-put",
+            """
+            Six owners are at two sites, and a is the first at its own. It asks one neighbour whether that has the same
+            copy, and then writes once. All owners get the object, but the client waits only for two of its site.
+            """)
+    }
+
     @Test func `a put to a fallback`() throws {
         let trace = try KeyTrace(nodes: 4)
         trace.crash("c")

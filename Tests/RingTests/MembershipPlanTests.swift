@@ -21,6 +21,20 @@ import Testing
         }
     }
 
+    @Test func `a removal risks local writes if another owner of its site is down, or removed too`() throws {
+        let (members, ring) = (makeMembers(6, zones: 2, seed: 3), try makeConfiguration(16, 6))
+        func plan(removing removed: [Int], down: Int? = nil) throws -> [Int] {
+            let plan = try MembershipPlan(
+                removed.map { .remove(members[$0].id) }, to: settled(members, ring), configuration: ring
+            ) { $0 != down.map { members[$0].id } }
+            return [plan.partitionsAtRisk, plan.partitionsLosingLocalQuorum, plan.partitionsLosingQuorum]
+        }
+        #expect(try plan(removing: [0], down: 1) == [0, 0, 0])
+        #expect(try plan(removing: [0, 1]) == [0, 0, 0])
+        #expect(try plan(removing: [0], down: 2) == [16, 0, 0])
+        #expect(try plan(removing: [0, 2]) == [16, 16, 0])
+    }
+
     @Test func `removals can lose acknowledged writes if they take two of three copies, even one by one`() throws {
         let members = makeMembers(5, seed: 3)
         let (start, removals) = (settled(members, .standard), members[..<2].map { MembershipChange.remove($0.id) })

@@ -306,6 +306,7 @@ public final class Simulation {
             ),
             ("races", injector.options.kinds.isEmpty || isDrawn && seed % 3 == 1, { Races.drill(after: self.options) }),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
+            ("sites", isDrawn, { SiteDrill(seed: seed, tracer: tracer).run() }),
             ("empty volumes", isDrawn, { EmptyVolumeDrill(seed: seed).run() }),
             ("a returning member", isDrawn, { ReturnDrill(seed: seed).run() }),
             ("a sick member", options.hasGroups, { SickMemberDrill(seed: seed).run() }),

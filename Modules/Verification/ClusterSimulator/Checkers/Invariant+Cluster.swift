@@ -16,7 +16,7 @@ extension Invariant {
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume, .sickMembersArePassedOver, .requestsTakeShortestWays,
             .onlyOperatorsGiveUpData, .waitCoversMissedWrites,
-        ] + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
+        ] + ofSites + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
         .groupsAreLinearizable, .programsRunOnce, .headsHaveTheirPages, .groupsLeaveNothing, .waitersAreServed,

@@ -217,6 +217,14 @@ enum PlantedBugList {
                 .returnBringsNoSweep,
             ]
         ),
+        (.sites, [.localWriteAsksForReports, .sitesShareFirstOwner, .otherSitesGetNoHints, .sitesGetUnequalShares]),
+        (
+            .localQuorums,
+            [
+                .localWriteReadsNothing, .strictWriteCountsOtherSites, .strictReadLeavesSite, .claimIgnoresLocalWrites,
+                .removalIgnoresLocalWrites, .proposerHidesLocalWrites,
+            ]
+        ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),
         (.returningMember, [.waitIgnoresHints, .waitIgnoresStrays, .waitIgnoresComparison]),
         (.lostPartition, [.lostPartitionsAreForgotten]),

@@ -80,6 +80,10 @@ package enum Script: String, CaseIterable, Sendable {
     case unknownLoss
     /// All members are far from each other, and then only one is (``DistanceDrill``).
     case distance
+    /// Clients at several sites share keys, under faults (``SiteDrill``).
+    case sites
+    /// A site has to keep its local writes, in the way that the seed chooses. One is a cut of an hour (``SiteScript``).
+    case localQuorums
     /// Writes of one key overlap at different nodes, in the way that the seed chooses (``RaceScript``).
     case races
     /// A put is replaced while it is under way, in the way that the seed chooses (``ReplacedWriteScript``).
@@ -180,6 +184,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .archive: [1, 2, 3, 5, 8, 10, 11]
         case .emptyVolumes: [1, 2, 3, 4, 5]
         case .returningMember: Array(1...12)
+        case .sites: Array(1...10)
+        case .localQuorums: Array(1...UInt64(SiteScript.Way.allCases.count))
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
@@ -206,6 +212,9 @@ package enum Script: String, CaseIterable, Sendable {
                 try UnknownLossScript(key: ScriptedKey(in: cluster), seed: seed).run()
             }
         case .distance: DistanceDrill(seed: seed).run()
+        case .sites: SiteDrill(seed: seed).run()
+        case .localQuorums:
+            SiteScript.run(SiteScript.Way.allCases[Int(seed % UInt64(SiteScript.Way.allCases.count))], seed: seed)
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
         case .security: SecurityDrill(seed: seed).run()
@@ -307,7 +316,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .backup, .sickMember, .security, .load, .groups, .absence, .lastDisk, .tables, .lateFence, .loss,
             .shardSettings, .snapshots, .archive, .gaps, .promotedArchive, .earlyExpiry, .cache, .standby,
             .interruptedPoint, .lateMerge,
-            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .emptyVolumes,
+            .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .sites,
+            .localQuorums, .emptyVolumes,
             .returningMember, .lostPartition, .unknownLoss:
             break
         }

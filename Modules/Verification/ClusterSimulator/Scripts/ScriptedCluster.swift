@@ -67,6 +67,14 @@ final class ScriptedCluster {
         return true
     }
 
+    /// Whether a response to a request or to a listing waits to be taken.
+    var hasResponses: Bool { !responses.isEmpty || !listings.isEmpty }
+
+    /// Returns these responses, and forgets them.
+    func takeResponses() -> ([Int: Response], [Int: ListResponse]) {
+        (exchange(&responses, with: [:]), exchange(&listings, with: [:]))
+    }
+
     /// Sends a request to the node of a host without waiting, and returns its number.
     func submit(_ request: KeyRequest, to host: Int) -> Int {
         requestCount += 1

@@ -22,6 +22,8 @@ final class SimulatedHost {
     var softwareVersion: String?
     /// Whether its node joined to wait for an operator, and no operator has admitted it yet.
     var isWaiting = false
+    /// The number of its zone, if that does not follow from its index.
+    var zone: Int?
     /// The weight with which its node joins.
     var weight = Member.standardWeight
     /// Whether it will never start again.

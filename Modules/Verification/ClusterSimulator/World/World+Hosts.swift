@@ -94,9 +94,10 @@ extension World {
     /// Returns the membership with the first record of a host's node.
     func enroll(_ host: SimulatedHost, joining invitation: Invitation?) -> Membership {
         directory.hostOfNode[host.id] = host.index
+        let zone: Int? = host.zone ?? (options.zones > 0 ? host.index % options.zones : nil)
         var record = Member(
             id: host.id, name: "host-\(host.index)", host: host.address.host, port: host.address.port,
-            zone: options.zones > 0 ? "zone-\(host.index % options.zones)" : "", weight: host.weight,
+            zone: zone.map { "zone-\($0)" } ?? "", weight: host.weight,
             state: invitation == nil ? .up : host.isWaiting ? .waiting : .joining,
             holdings: invitation == nil ? .all(of: ring.partitions) : .none(of: ring.partitions))
         if invitation == nil, options.balancesTables {
@@ -188,6 +189,9 @@ extension World {
         configuration.hintLimit = options.hintLimit
         configuration.limits.siblings = options.siblingLimit
         configuration.shard.isHedging = options.isHedging
+        configuration.shard.readsLocally = options.isLocalByDefault
+        configuration.shard.writesLocally = options.isLocalByDefault
+        configuration.control.listing.readsLocally = options.isLocalByDefault
         if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)

@@ -12,6 +12,8 @@ public struct WorldOptions: Sendable {
     public var ring: RingConfiguration
     /// The number of zones, to which hosts are assigned in turn; 0 for none.
     public var zones = 0
+    /// Whether the nodes have `--read local` and `--write local`.
+    var isLocalByDefault: Bool = false
     /// The number of request shards of each node.
     public var shards = 2
     /// Whether reads first ask only as many replicas as they need, and others if those are slow.

@@ -1,0 +1,24 @@
+import Histories
+
+/// The promises of local quorums, which ``SiteDrill`` and ``SiteScript`` check.
+extension Invariant {
+    static let ofSites: [Invariant] = [
+        .sitesReadTheirWrites, .localWritesReplace, .localWritesAreStoredOnce, .concurrentWritesStay,
+        .sitesOutlastCuts, .sitesHaveTheirShares,
+    ]
+
+    /// The writes of a destroyed site are excused.
+    static let sitesReadTheirWrites: Invariant = Invariant(
+        "sitesReadTheirWrites", "a strict local read knows every strict local write that its site has acknowledged")
+    static let localWritesReplace: Invariant = Invariant(
+        "localWritesReplace", "a strict local write without a context replaces those writes")
+    static let localWritesAreStoredOnce: Invariant = Invariant(
+        "localWritesAreStoredOnce", "a local write has one dot")
+    static let concurrentWritesStay: Invariant = Invariant(
+        "concurrentWritesStay",
+        "a write is replaced only by one whose context covers it, or by one without a context where it had arrived")
+    static let sitesOutlastCuts: Invariant = Invariant(
+        "sitesOutlastCuts", "in a cut, each site serves plain keys, nobody is evicted, and other requests end early")
+    static let sitesHaveTheirShares: Invariant = Invariant(
+        "sitesHaveTheirShares", "each site with three members has three owners of each partition")
+}
