@@ -249,13 +249,14 @@ public struct PutCoordination: Sendable {
             represented - distant, primaries: (acknowledged & map.owners).count, durable: (durable - distant).count)
     }
 
-    private var hasLastResort: Bool { isSloppy && requirement.primaries == 0 }
+    private var hasLastResort: Bool {
+        (isSloppy || !distant.isEmpty && PlantedBug.strictWriteCountsOtherSites.isPlanted) && requirement.primaries == 0
+    }
 
     /// Whether there are W copies if new and former owners count for each other. Without the change of the membership,
     /// one would have been the fallback of the other, and the change must not make a key unwritable.
     private func sufficeAsLastResort(_ represented: PositionSet, durable: Int) -> Bool {
-        (hasLastResort || !distant.isEmpty && PlantedBug.strictWriteCountsOtherSites.isPlanted)
-            && durable >= requirement.durable && (represented & recipients).count >= requirement.owners
+        hasLastResort && durable >= requirement.durable && (represented & recipients).count >= requirement.owners
     }
 
     /// Returns the first count that is not reached, with the current number; `nil` if all are reached.

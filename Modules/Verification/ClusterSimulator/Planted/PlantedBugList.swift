@@ -217,12 +217,12 @@ enum PlantedBugList {
                 .returnBringsNoSweep,
             ]
         ),
-        (.sites, [.localWriteAsksForReports, .sitesShareFirstOwner, .otherSitesGetNoHints, .sitesGetUnequalShares]),
+        (.sites, [.sitesShareFirstOwner, .otherSitesGetNoHints, .sitesGetUnequalShares]),
         (
             .localQuorums,
             [
                 .localWriteReadsNothing, .strictWriteCountsOtherSites, .strictReadLeavesSite, .claimIgnoresLocalWrites,
-                .removalIgnoresLocalWrites, .proposerHidesLocalWrites,
+                .removalIgnoresLocalWrites, .proposerHidesLocalWrites, .localWriteAsksForReports,
             ]
         ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),

@@ -11,7 +11,7 @@ final class SiteClients {
     /// What local requests have to do besides keeping their promises.
     enum Demand {
         case nothing
-        /// They succeed without waiting for a link. Atomic operations end long before their deadline.
+        /// They succeed without waiting for a link. Those that lack a majority end before their deadline.
         case localSpeed
     }
 
@@ -36,6 +36,8 @@ final class SiteClients {
     var demand: Demand = .nothing
     /// The keys that all clients use. Only the first two get atomic operations.
     private let shared: [SiteHistory]
+    /// For each site, a key that only it uses, while it is healthy, and without contexts. It has to be one register.
+    private let ofSites: [SiteHistory]
     /// The keys that are written once, so that no later write brings an owner what it has missed.
     private var fresh: [SiteHistory] = []
     private let sites: SiteCluster
@@ -47,11 +49,12 @@ final class SiteClients {
         self.sites = sites
         generator = SeededGenerator(seed: seed)
         shared = (0..<(4 << generator.below(3))).map { SiteHistory("shared \($0)", in: sites) }
+        ofSites = (0..<sites.siteCount).map { SiteHistory("of site \($0)", in: sites) }
         calls = Array(repeating: nil, count: sites.siteCount * Self.clientsOfSite)
         nextTurns = calls.map { _ in 0 }
     }
 
-    var histories: [SiteHistory] { shared + fresh }
+    var histories: [SiteHistory] { shared + ofSites + fresh }
     private var world: World { sites.world }
 
     /// Lets the clients work for some milliseconds.
@@ -66,6 +69,14 @@ final class SiteClients {
     /// Waits for the responses that are outstanding.
     func finish() throws(Violation) {
         while calls.contains(where: { $0 != nil }) { try step(until: world.now + 5 * FaultInjector.millisecond) }
+    }
+
+    /// Reads the keys with atomic operations from all owners. These operations leave no hints.
+    func repairRegisters() {
+        for history in shared.prefix(2) {
+            let get: GetRequest = GetRequest(key: history.key, options: RequestOptions(read: .all))
+            _ = sites.cluster.ask(.get(get), of: world.running[0])
+        }
     }
 
     /// Tells the histories what the stores have reaped.
@@ -97,11 +108,18 @@ final class SiteClients {
         guard let host = hosts.randomElement(using: &generator) else { return }
         let index: Int = Int(generator.below(UInt64(shared.count)))
         let scope: SiteHistory.Scope = generator.chance(1, in: 5) ? .usual : .local
+        let isSloppy: Bool = generator.chance(1, in: 3)
+        let isCalm: Bool = demand == .localSpeed && scope == .local
         let origin = SiteHistory.Origin(
-            site: site, scope: scope, isStrict: generator.chance(2, in: 3), began: world.now)
+            site: site, scope: scope, isSloppy: isSloppy, isStrict: !isSloppy || isCalm, began: world.now)
+        if isCalm, generator.chance(1, in: 2) {
+            guard generator.chance(1, in: 2) else { return read(ofSites[site], of: client, at: host, origin) }
+            return write(ofSites[site], context: nil, of: client, at: host, origin)
+        }
         switch generator.below(16) {
         case 0 where index < 2, 1 where index < 2:
-            let atomic = SiteHistory.Origin(site: site, scope: .atomic, isStrict: true, began: world.now)
+            let atomic = SiteHistory.Origin(
+                site: site, scope: .atomic, isSloppy: false, isStrict: true, began: world.now)
             write(shared[index], context: nil, of: client, at: host, atomic)
         case 0...4:
             write(shared[index], context: nil, of: client, at: host, origin)
@@ -159,7 +177,7 @@ final class SiteClients {
         var options: RequestOptions =
             origin.scope != .local
             ? RequestOptions(read: .quorum, write: .quorum) : world.options.isLocalByDefault ? RequestOptions() : .local
-        (options.sloppy, options.timeout) = (!origin.isStrict, Self.timeout)
+        (options.sloppy, options.timeout) = (origin.isSloppy, Self.timeout)
         return options
     }
 
@@ -192,9 +210,12 @@ final class SiteClients {
             (.read(let key, let wanted, let thenWrites), .absent):
             let object: Object = if case .found(let object) = response { object } else { Object() }
             try key.check(object, knowing: wanted, for: call.origin)
+            if object.siblings.count > 1, ofSites.contains(where: { $0 === key }) {
+                throw Violation(.healthyKeysAreRegisters, "the writes of one site have left siblings", key: key.name)
+            }
             guard thenWrites else { return }
-            let origin = SiteHistory.Origin(
-                site: call.origin.site, scope: call.origin.scope, isStrict: call.origin.isStrict, began: world.now)
+            var origin: SiteHistory.Origin = call.origin
+            origin.began = world.now
             write(key, context: object.context, of: client, at: call.host, origin)
         default:
             break
@@ -223,7 +244,7 @@ final class SiteClients {
         let time: Int64 = world.now - call.origin.began
         let what: String = "a \(call.origin.scope) request at host \(call.host.index)"
         guard call.origin.scope == .local else {
-            guard sites.isCut, time > Self.timeout * 9 / 10 else { return }
+            guard sites.lacksMajority(call.origin.site), time > Self.timeout * 9 / 10 else { return }
             throw Violation(.sitesOutlastCuts, "\(what) waits for its deadline")
         }
         if let failure { throw Violation(.sitesOutlastCuts, "\(what) fails: \(failure)") }

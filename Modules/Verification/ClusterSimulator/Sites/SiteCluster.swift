@@ -119,6 +119,9 @@ final class SiteCluster {
         world.network.unblockAll()
     }
 
+    /// Returns whether a cut keeps a site from a majority of the owners.
+    func lacksMajority(_ site: Int) -> Bool { isCut && (siteCount == 2 || cuts.last?.site == site) }
+
     /// Returns the earliest time at which a site can learn of what has begun at another.
     func arrival(from origin: Int, at site: Int, of time: Int64) -> Int64 {
         guard origin != site else { return time }
@@ -138,7 +141,10 @@ final class SiteCluster {
             difference = checker.checkCopies()
             return difference == nil
         }
-        if let difference { throw difference }
+        if var difference {
+            difference.story = difference.key.map { [$0] + Story.copies(of: ByteBuffer(string: $0), world) } ?? []
+            throw difference
+        }
         try checkShares()
     }
 

@@ -21,7 +21,8 @@ final class SiteDrill {
     private var generator: SeededGenerator
     private let sites: SiteCluster
     private let clients: SiteClients
-    /// Whether processes end. If not, anti-entropy is off, so that hints alone have to bring each site all writes.
+    /// Whether processes end and members change. If not, anti-entropy is off, so that hints alone have to bring each
+    /// site all writes.
     private let hasCrashes: Bool
     private var hasLostDisk: Bool = false
     private var world: World { sites.world }
@@ -67,6 +68,7 @@ final class SiteDrill {
     }
 
     private func runAtLocalSpeed(for milliseconds: Int64) throws(Violation) {
+        try clients.finish()
         clients.demand = .localSpeed
         try clients.run(for: milliseconds)
         try clients.finish()
@@ -107,7 +109,7 @@ final class SiteDrill {
             world.network.conditions.packetLoss = NetworkConditions.threshold(0.1)
             world.network.conditions.delay = NetworkConditions.threshold(0.2)
         case .change:
-            if let host = running.first { try changeMembers(at: site, host) }
+            if hasCrashes, let host = running.first { try changeMembers(at: site, host) }
         }
     }
 
@@ -131,7 +133,7 @@ final class SiteDrill {
             world.report("an operator tells host \(host.index) to leave")
             world.apply(.leave(host.id))
         case 2
-        where isSettled && hasCrashes && !hasLostDisk && sites.hosts(at: site).count(where: { $0.node != nil }) > 1:
+        where isSettled && !hasLostDisk && sites.hosts(at: site).count(where: { $0.node != nil }) > 1:
             hasLostDisk = true
             sites.destroy(host)
             try sites.add(to: site, replacing: host)
@@ -176,6 +178,10 @@ final class SiteDrill {
         cluster.run(for: 300_000, step: 500) {
             stopThoseThatHaveLeft()
             return cluster.membersAgree
+        }
+        if !hasCrashes {
+            cluster.run(for: 120_000, step: 500) { ClusterChecker(world: world).isAtRest }
+            clients.repairRegisters()
         }
         try sites.comeToRest(within: 120_000)
     }

@@ -13,8 +13,10 @@ final class SiteHistory {
     struct Origin {
         let site: Int
         let scope: Scope
+        let isSloppy: Bool
+        /// Whether it has the promises of a strict request, as a sloppy local one has at a healthy site.
         let isStrict: Bool
-        let began: Int64
+        var began: Int64
 
         /// The requests whose quorums have to meet this one's: those of a site, or -1 for all usual ones.
         fileprivate var circle: Int? { !isStrict || scope == .atomic ? nil : scope == .local ? site : -1 }
@@ -55,7 +57,7 @@ final class SiteHistory {
     /// What reaped tombstones knew.
     var forgotten: CausalContext = CausalContext()
     private var writes: [Write] = []
-    /// For each ``Origin/circle``, its acknowledged writes. Never iterated.
+    /// For each ``Origin/circle``, the writes that it has acknowledged or read. Never iterated.
     private var settled: [Int: CausalContext] = [:]
     private unowned let sites: SiteCluster
 
@@ -114,6 +116,10 @@ final class SiteHistory {
             )
         }
         let shown: [Write] = try identify(object.siblings)
+        // The read has written its result back. A proposer does that for the atomic writes alone.
+        if let circle = origin.circle, !writes.contains(where: { $0.origin.scope == .atomic }) {
+            settled[circle, default: CausalContext()].merge(object.context)
+        }
         for write in writes where write.dots.contains(where: object.context.contains) {
             try checkReplacements(by: write, in: object)
             guard !write.isReplaced, write.value != nil, !shown.contains(where: { $0 === write }) else { continue }
@@ -128,7 +134,7 @@ final class SiteHistory {
 
     /// Checks the copy that all owners have in the end.
     func checkFinal(_ object: Object) throws(Violation) {
-        let origin = Origin(site: 0, scope: .usual, isStrict: true, began: sites.world.now)
+        let origin = Origin(site: 0, scope: .usual, isSloppy: false, isStrict: true, began: sites.world.now)
         for write in writes where write.isAcknowledged {
             guard write.dots.contains(where: { object.context.contains($0) || forgotten.contains($0) }) else {
                 throw violation(.acknowledgedIsPresent, "no owner knows \(write.name)")

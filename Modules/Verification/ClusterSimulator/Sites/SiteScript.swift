@@ -23,6 +23,8 @@ struct SiteScript {
         case eviction
         /// A key with a register has a local write that its proposer's majority lacks.
         case register
+        /// A write of the other site has reached only an owner that the coordinator does not read.
+        case crossingWrites
         /// The link is cut for an hour.
         case longCut
     }
@@ -50,6 +52,7 @@ struct SiteScript {
             case .replacement: try script.replaceOwner()
             case .eviction: try script.outlastEviction()
             case .register: try script.readBesideRegister()
+            case .crossingWrites: try script.crossWrites()
             case .longCut: try script.cutForAnHour()
             }
         }
@@ -139,6 +142,20 @@ struct SiteScript {
         world.network.delays[World.pair(proposer.index, reader.index)] += sites.trip
         try expectSuccess(cluster.ask(Self.put("local"), of: writer.index), of: "a write")
         try expectValue(at: reader)
+    }
+
+    private func crossWrites() throws(Violation) {
+        let other: SimulatedHost = sites.owners(of: Self.key, at: 1)[0]
+        for host in owners.prefix(2) {
+            world.network.cloggedUntil[World.pair(other.index, host.index)] = world.now + FaultInjector.second
+        }
+        try expectSuccess(cluster.ask(Self.put("other"), of: other.index), of: "a write")
+        cluster.run(for: 100)
+        // So the third owner completes the write's quorum.
+        owners[1].commitFactor = 50
+        guard case .written(let dot, _) = cluster.ask(Self.put("local"), of: owners[0].index), dot.counter == 1 else {
+            throw Violation(.localWritesAreStoredOnce, "a write of another site has caused a second write")
+        }
     }
 
     private func cutForAnHour() throws(Violation) {
