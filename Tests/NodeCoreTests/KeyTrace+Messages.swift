@@ -76,7 +76,7 @@ extension KeyTrace {
             return "get \(Self.key), R \((get.options.read ?? .quorum).resolved(owners: cluster.ring.replicas))\(mode)"
         case .put(let put):
             let count = (put.options.write ?? .quorum).resolved(owners: cluster.ring.replicas)
-            return "\(text(of: put)), W \(count)\(mode)"
+            return "\(text(of: put)), W \(put.options.writesLocally ? "local" : "\(count)")\(mode)"
         }
     }
 

@@ -1,3 +1,4 @@
+import AntiEntropy
 import Causality
 import Coordinator
 import Histories
@@ -5,6 +6,7 @@ import KeyQueries
 import Ring
 import StateMachines
 import Testing
+import WireFormat
 
 @testable import ClusterSimulator
 @testable import NodeCore
@@ -128,18 +130,21 @@ import Testing
 
     @Test func `a new member gets the values from its own site`() {
         withSites { sites in
-            let value = Sibling.Content.value(ByteBuffer(repeating: 1, count: 10_000), contentType: "")
+            var generator = SeededGenerator(seed: 1)
             for number in 0..<32 {
+                // Batches are compressed.
+                let noise = ByteBuffer(bytes: (0..<20_000).map { _ in UInt8.random(in: 0...255, using: &generator) })
+                let value = Sibling.Content.value(noise, contentType: "")
                 _ = sites.cluster.ask(.put(PutRequest(key: ByteBuffer(string: "\(number)"), content: value)), of: 0)
             }
             sites.cluster.run(for: 1000)
             var bytes = [0, 0]
             sites.world.observer = { host, effects in
-                for case .answer(let frame, _) in effects { bytes[sites.site(of: host)] += frame.readableBytes }
+                for case .answer(let frame, _) in effects { bytes[sites.site(of: host)] += frame.payload.readableBytes }
             }
             try sites.add(to: 1)
             try sites.comeToRest(within: 60_000)
-            #expect(bytes[0] < 30_000 && bytes[1] > 200_000, "\(bytes)")
+            #expect(bytes[0] < 100_000 && bytes[1] > 400_000, "\(bytes)")
         }
     }
 
