@@ -14,15 +14,15 @@ struct StatusReport {
         self.isWide = isWide
     }
 
-    /// Returns the members, what an operator should know, the databases and tables, and the transfers.
+    /// Returns the members, what an operator should know, the sites, the databases and tables, and the transfers.
     func text(for screen: Screen) -> String {
-        let warnings = (notes + problems + clocks).split(separator: "\n")
+        let warnings = ((status.siteAbsence.map { $0 + "\n" } ?? "") + notes + problems + clocks).split(separator: "\n")
         let usage = UsageReport(rows: status.usage ?? [])
         let rest: String = usage.section(for: screen) + usage.omission + usage.shards + transfers(for: screen)
         return screen.wrapped(header) + "\n" + members(for: isWide ? Screen(hasColours: screen.hasColours) : screen)
             + (isWide ? room : "")
             + screen.wrapped(warnings.map { screen.styled(String($0), .warning) + "\n" }.joined())
-            + rest
+            + SiteReport(sites: status.sites ?? []).section(for: screen) + rest
     }
 
     private var header: String {

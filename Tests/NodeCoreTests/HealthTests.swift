@@ -13,19 +13,22 @@ import WireFormat
 @testable import NodeCore
 
 extension VirtualCluster {
-    /// Returns the problems in the status of a node, which asks the members that it can reach.
-    func problems(at index: Int) throws -> [HealthProblem] {
+    func problems(at index: Int) throws -> [HealthProblem] { try #require(try status(at: index).problems) }
+
+    /// Returns the status of a node, which asks the members that it can reach.
+    func status(at index: Int, amending amend: (inout NodeStatistics) -> Void = { _ in }) throws -> ClusterStatus {
         let asking = try #require(hosts[index].node)
         var statistics: [NodeID: NodeStatistics] = [:]
         for host in hosts where host.index == index || asking.view.isReachable(host.id) {
             guard let node = host.node else { continue }
             var own = node.statistics(for: StatisticsRequest())
             own.problems = node.control.problems(of: node.reader, acceptsWrites: true, failure: host.failure)
+            amend(&own)
             var bytes = ByteBuffer()
             own.encode(into: &bytes, isExtended: true)
             statistics[host.id] = try NodeStatistics(decoding: &bytes)
         }
-        return try #require(asking.control.status(from: statistics, at: now).problems)
+        return asking.control.status(from: statistics, at: now)
     }
 }
 

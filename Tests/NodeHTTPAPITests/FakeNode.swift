@@ -29,6 +29,7 @@ final class FakeNode: NodeService, KeyService {
         var writes: UInt16 = 0
         /// How often the cluster's status was gathered.
         var statusRequests = 0
+        var sites: [SiteStatus]?
         /// Keys whose requests are answered only by ``release()``.
         var heldKeys: Set<ByteBuffer> = []
         var held: [@Sendable () -> Void] = []
@@ -136,10 +137,10 @@ final class FakeNode: NodeService, KeyService {
             version: "1.0")
         let transfer = TransferStatus(
             partition: 3, from: "01", to: "02", bytes: 1, bytesTotal: 4, percent: 25, etaSeconds: 1.5)
-        completion(
-            ClusterStatus(
-                cluster: "toys", epoch: 7, partitions: 8, replicas: 3, self: "01", members: [member],
-                transfers: [transfer]))
+        var status = ClusterStatus(
+            cluster: "toys", epoch: 7, partitions: 8, replicas: 3, self: "01", members: [member], transfers: [transfer])
+        status.sites = state.withLock { $0.sites }
+        completion(status)
     }
 
     func ringStatus(completion: @escaping @Sendable (RingStatus) -> Void) {

@@ -64,6 +64,22 @@ struct StatusTests {
         }
     }
 
+    @Test("A load balancer can keep a node that reaches only a local quorum")
+    func localReadiness() async throws {
+        try await TestServer.run { server in
+            #expect(try await server.ask("GET", "/readyz?quorum=local").status == 200)
+            server.node.withState { $0.readiness = .ready(hasQuorum: false) }
+            #expect(try await server.ask("GET", "/readyz?quorum=local").status == 503)
+            for hasQuorum in [false, true] {
+                server.node.withState { $0.sites = [SiteStatus(name: "z", reachable: true, localQuorum: hasQuorum)] }
+                #expect(try await server.ask("GET", "/readyz?quorum=local").status == (hasQuorum ? 200 : 503))
+                #expect(try await server.ask("GET", "/readyz?quorum=true").status == 503)
+            }
+            server.node.withState { $0.readiness = .notReady("it is joining") }
+            #expect(try await server.ask("GET", "/readyz?quorum=local").status == 503)
+        }
+    }
+
     /// The parts of an OpenAPI document that the routes determine.
     private struct Document: Decodable {
         var openapi: String

@@ -9,12 +9,13 @@ import WireFormat
 
 @Suite struct ReadingsTests {
     /// Returns the readings of the first of 30 members, whose name needs escaping, a minute after it has lost some.
-    static func readings(down: Int) throws -> NodeReadings {
-        let ring = try #require(RingConfiguration(partitions: 64))
+    static func readings(down: Int, hasSites: Bool = false, backlogs: [ZoneBacklog] = []) throws -> NodeReadings {
+        let ring = try #require(RingConfiguration(partitions: 64, replicas: hasSites ? 6 : 3))
         let members = (1...30).map { (number: UInt64) in
             Member(
                 id: NodeID(high: 0, low: number), name: number == 1 ? "a\"b\\c\nd" : "n\(number)", host: "127.0.0.1",
-                port: 7400 + UInt16(number), state: .up, holdings: .none(of: 64))
+                port: 7400 + UInt16(number), zone: !hasSites ? "" : (2...4).contains(number) ? "west" : "east",
+                state: .up, holdings: hasSites ? .all(of: 64) : .none(of: 64))
         }
         let control = ControlPlane(
             own: members[0].id, membership: Membership(members), restoredIncarnation: 0,
@@ -26,8 +27,9 @@ import WireFormat
         }
         let now = Instant.zero.advanced(by: .seconds(60))
         control.expire(at: now, into: &effects)
-        return NodeReadings(
-            of: control, statistics: NodeStatistics(keys: 3, bytes: 0, hintsPending: 0), runtime: .init(), at: now)
+        var statistics = NodeStatistics(keys: 3, bytes: 0, hintsPending: 0)
+        statistics.backlogs = backlogs
+        return NodeReadings(of: control, statistics: statistics, runtime: .init(), at: now)
     }
 
     @Test func `only the members that have been down longest have a series, but all are counted`() throws {
@@ -35,6 +37,18 @@ import WireFormat
         let downtimes = lines.filter { $0.hasPrefix("toystore_member_down_seconds") }.map { String($0.suffix(2)) }
         #expect(downtimes == (45...60).reversed().map { "\($0)" })
         #expect(lines.contains("toystore_unreachable_members 20"))
+    }
+
+    @Test(arguments: [false, true])
+    func `another site has series, but no age if its writes are older than the node`(predatesStart: Bool) throws {
+        let backlog = ZoneBacklog(zone: "west", writes: 7, seconds: 9, predatesStart: predatesStart)
+        let lines = MetricsRecorder(shards: 1, factory: nil)
+            .lines(of: try Self.readings(down: 3, hasSites: true, backlogs: [backlog]))
+        let known = [#"toystore_site_reachable{zone="west"} 0"#, #"toystore_site_pending_writes{zone="west"} 7"#]
+        let age = predatesStart ? [] : [#"toystore_site_behind_seconds{zone="west"} 9"#]
+        #expect(lines.filter { $0.hasPrefix("toystore_site_") } == known + age)
+        #expect(lines.contains("toystore_node_has_local_quorum 1"))
+        #expect(lines.count { $0.hasPrefix("toystore_member_down_seconds") && $0.contains(#"zone="west""#) } == 3)
     }
 
     @Test func `labels are escaped, and an unknown value has no series`() throws {

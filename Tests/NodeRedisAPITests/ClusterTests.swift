@@ -99,6 +99,27 @@ import Testing
         #expect(connection.send("CLUSTER SLOTS").hasPrefix("*1|*4|:0|:16383|"))
     }
 
+    @Test(arguments: [
+        (true, false, true, 3, "ok", "*1"), (true, false, false, 2, "fail", "*1"),
+        (true, false, false, 1, "fail", "-C"),
+        (false, false, true, 3, "fail", "-C"), (true, true, true, 3, "fail", "-C"),
+    ])
+    func `in a cut, a port with local quorums keeps its clients while its site can serve them`(
+        isLocal: Bool, isAtomic: Bool, hasLocalQuorum: Bool, reached: Int, state: String, slots: String
+    ) throws {
+        (node.members, node.replicas) = (Self.members(8), 6)
+        for index in 0..<8 { node.members[index].zone = index < 4 ? "a" : "b" }
+        node.sites = ["a", "b"].map {
+            SiteStatus(name: $0, reachable: $0 == "a", localQuorum: $0 == "a" && hasLocalQuorum)
+        }
+        loseQuorum(reaching: reached)
+        var configuration = RedisAPIConfiguration()
+        (configuration.servesLocally, configuration.isAtomic) = (isLocal, isAtomic)
+        let connection = try TestConnection(to: node, configuration: configuration)
+        #expect(connection.send("CLUSTER INFO").contains("|cluster_state:\(state)|"))
+        #expect(connection.send("CLUSTER SLOTS").hasPrefix(slots))
+    }
+
     @Test func `INFO has the keys even if a short listing gets no answer`() throws {
         node.listResponse = .failure(.timeout(required: 2, available: 1, outcome: .notApplied))
         let info = try TestConnection(to: node).send("INFO")

@@ -30,6 +30,8 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
     var firstListResponses: [ListResponse] = []
     private(set) var listRequests: [ListRequest] = []
     var members: [MemberStatus] = []
+    var replicas: Int = 3
+    var sites: [SiteStatus]?
     /// Whether a status that needs the other members never comes.
     var areMembersFrozen = false
     /// The trace context of each request.
@@ -126,9 +128,10 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
     }
 
     func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
-        completion(
-            ClusterStatus(
-                cluster: "toys", epoch: 1, partitions: 8, replicas: 3, self: "01", members: members, transfers: []))
+        var status = ClusterStatus(
+            cluster: "toys", epoch: 1, partitions: 8, replicas: replicas, self: "01", members: members, transfers: [])
+        status.sites = sites
+        completion(status)
     }
 
     func readiness(completion: @escaping @Sendable (Readiness) -> Void) {

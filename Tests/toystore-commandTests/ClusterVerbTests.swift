@@ -27,6 +27,32 @@ import Testing
             transfers: transfers)
     }
 
+    @Test func `status says once that a site is cut off, and how far each is behind`() async throws {
+        var status = status()
+        (status.members[0].zone, status.members[1].zone) = ("east", "west")
+        status.members[0].problems = [HealthProblem(.quorum, "no majority")]
+        var east = SiteStatus(name: "east", reachable: true, localQuorum: true)
+        var west = SiteStatus(name: "west", reachable: false, localQuorum: false)
+        (east.allReported, west.pendingWrites, west.behindSeconds, west.predatesRestart) = (false, 30, 200, true)
+        status.sites = [east, west]
+        try await StoringNode.run(json: status.json) { node in
+            let shown = await node.toystore("status", "--check")
+            #expect(shown.status == .no)
+            #expect(
+                shown.text.hasSuffix(
+                    """
+                    the site west cannot be reached; plain keys are still served with local quorums: check the link; \
+                    the sites catch up by themselves once it is back
+                    no majority
+
+                    SITE  STATE        WRITES WAITING             BEHIND
+                    east  up                  unknown            unknown
+                    west  unreachable              30  at least 3 m 20 s
+
+                    """))
+        }
+    }
+
     @Test func `status is a table of members and transfers`() async throws {
         let transfers = [("b", "a"), ("a", "b")].map { from, to in
             TransferStatus(

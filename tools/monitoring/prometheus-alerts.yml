@@ -3,11 +3,28 @@ groups:
   - name: toystore-availability
     rules:
       - alert: ToystoreMemberDown
-        expr: max by (job, member, member_id) (toystore_member_down_seconds) > 120
+        expr: >
+          max by (job, member, member_id)
+          (toystore_member_down_seconds unless on (job, instance, zone) toystore_site_reachable == 0) > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.member }} has been unreachable for more than two minutes."
           description: "Start it, or give it up with toystore remove {{ $labels.member }}."
+      # It stands for ToystoreMemberDown and ToystoreQuorumLost while a site is cut off. Writes without an age are older
+      # than the start of their node. Those for a single member that is down have that member's alert.
+      - alert: ToystoreSiteIsBehind
+        expr: >
+          group by (job, zone) (
+          (toystore_site_reachable == 0 and on (job, instance) toystore_node_has_local_quorum == 1)
+          or ((toystore_site_behind_seconds > 600
+          or (min_over_time(toystore_site_pending_writes[10m]) > 0 and toystore_site_pending_writes offset 10m > 0
+          unless toystore_site_behind_seconds))
+          unless on (job, instance, zone) toystore_member_down_seconds))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The site {{ $labels.zone }} cannot be reached, or is more than ten minutes behind."
+          description: "Check the link between the sites. toystore status says what is still served, and what waits."
       # The other rules need a node that still reports. With service discovery, `up` ends with its target, so the rule
       # also remembers the job for a day. Silence it for a cluster that you have shut down for good.
       - alert: ToystoreClusterDown
@@ -21,7 +38,9 @@ groups:
           summary: "No node of {{ $labels.job }} answers Prometheus."
           description: "Start them, in any order. If they are running, check the network."
       - alert: ToystoreQuorumLost
-        expr: toystore_node_has_quorum == 0
+        expr: >
+          toystore_node_has_quorum == 0
+          unless on (job, instance) (toystore_site_reachable == 0 and on (job, instance) toystore_node_has_local_quorum == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -199,7 +218,9 @@ groups:
           summary: "Some partitions have had too few copies for two hours."
           description: "A member is down, or a transfer is slow: see toystore status."
       - alert: ToystoreReapingIsBlocked
-        expr: max by (job, member, member_id) (toystore_reaping_blocked) == 1
+        expr: >
+          max by (job, member, member_id)
+          (toystore_reaping_blocked unless on (job, instance) toystore_site_reachable == 0) == 1
         for: 6h
         labels: {severity: warning}
         annotations:

@@ -37,6 +37,19 @@ package struct NodeCall<Answer: Sendable> {
         Self(.readiness) { $0.readiness(completion: $1) }
     }
 
+    /// Gets the readiness of a node that has to reach a majority of every partition, or else a local quorum.
+    package static func localReadiness() -> Self where Answer == Readiness {
+        Self(.readiness) { node, completion in
+            node.readiness { readiness in
+                guard case .ready(hasQuorum: false, _) = readiness else { return completion(readiness) }
+                node.knownStatus { status in
+                    let reason = "this node cannot reach a local quorum of some partitions: see toystore status"
+                    completion(status.ownSite?.localQuorum == true ? readiness : .notReady(reason))
+                }
+            }
+        }
+    }
+
     /// Gets the status, without the tables that the caller may not use.
     package static func clusterStatus(for caller: Requester?) -> Self where Answer == ClusterStatus {
         Self(.status) { node, completion in

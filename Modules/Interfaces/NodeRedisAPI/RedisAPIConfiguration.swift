@@ -59,6 +59,8 @@ public struct RedisAPIConfiguration: Sendable {
     package var isOnDisk = true
     /// Whether R and W are 1, so that the node keeps the clients of Redis Cluster even if it reaches no other member.
     package var servesAlone = false
+    /// Whether a local quorum is enough for R and W, so that the node keeps them while other sites are cut off.
+    package var servesLocally: Bool = false
     /// Logs why a connection was ended or a command refused, because its client may not show that.
     package var warn: @Sendable (String) -> Void = { _ in }
     /// Counts a command that was refused or is unknown.

@@ -14,10 +14,10 @@ package enum ClusterHealth {
         let members = status.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         let present = members.filter(\.isPresent)
         var all = members.flatMap(reports(of:))
-        if let down = status.silentMembers {
+        if !status.absences.isEmpty {
             // The other members would repeat it.
             all.removeAll { [.unreachable, .catchup].contains(HealthProblem.Kind(rawValue: $0.kind)) }
-            all.append(HealthProblem(.unreachable, down))
+            all += status.absences.map { HealthProblem(.unreachable, $0) }
         } else if expectsAnswers, let late = status.absentMembers {
             all.append(HealthProblem(.unreachable, late))
         }
@@ -108,8 +108,15 @@ extension MemberStatus {
 
 extension ClusterStatus {
     /// The present members that cannot be reached, and what to do; `nil` if there are none.
-    package var silentMembers: String? {
-        Wording.unreachable(members.filter { $0.isPresent && !$0.reachable }.map(\.name))
+    package var silentMembers: String? { absences.isEmpty ? nil : absences.joined(separator: "; ") }
+
+    /// The same in one sentence for whole sites, and one for the other members.
+    fileprivate var absences: [String] { absences(among: members.filter(\.isPresent)) }
+
+    private func absences(among members: [MemberStatus]) -> [String] {
+        let cut: [String] = cutSites
+        let down: [String] = members.filter { !$0.reachable && !cut.contains($0.zone) }.map(\.name)
+        return [siteAbsence, Wording.unreachable(down)].compactMap(\.self)
     }
 
     /// Why a member does not take its part in all requests yet, or lacks writes of its partitions; `nil` if all do.
@@ -131,7 +138,8 @@ extension ClusterStatus {
         // A node that waits to be admitted owns nothing.
         let needed = members.filter { $0.isPresent && $0.state != "waiting" }
         let late = needed.filter { !$0.answered }.map(\.name).sorted()
-        return Wording.unreachable(needed.filter { !$0.reachable }.map(\.name))
-            ?? (late.isEmpty ? nil : "no answer from \(late.joined(separator: ", "))")
+        let down: [String] = absences(among: needed)
+        guard down.isEmpty else { return down.joined(separator: "; ") }
+        return late.isEmpty ? nil : "no answer from \(late.joined(separator: ", "))"
     }
 }

@@ -66,6 +66,7 @@ struct ClientServers {
         settings.scriptTimeLimit = configuration.server.scriptTimeLimit
         settings.isOnDisk = configuration.server.engine == .log
         settings.servesAlone = configuration.server.servesAlone
+        settings.servesLocally = configuration.server.servesLocally
         settings.countRefusal = { [node] in node.observers.countRedisRefusal() }
         if configuration.server.whenFull == .expireEarly, !isAtomic {
             settings.expiredEarly = { [node] in node.expiredEarly }

@@ -38,8 +38,8 @@ extension MetricCatalogue {
         .gauge(
             "toystore_member_down_seconds",
             "For how long this node has been unable to reach a member; only the \(NodeReadings.memberLimit) longest.",
-            labels: NodeReadings.NamedMember.labelNames
-        ) { node in node.downMembers.map { Series($0.member.labels, $0.downtime) } },
+            labels: NodeReadings.NamedMember.labelNames + ["zone"]
+        ) { node in node.downMembers.map { Series($0.member.labels + [$0.member.zone], $0.downtime) } },
         .gauge("toystore_ring_epoch", "The epoch of the membership. It is the same at all nodes that agree.") {
             $0.epoch
         },
@@ -60,6 +60,25 @@ extension MetricCatalogue {
         .counter(
             "toystore_foreign_clusters_total", "Times that a node of another cluster with the same name was noticed.",
             of: .foreignExchange),
+    ]
+
+    static let sites: [Metric] = [
+        .gauge(
+            "toystore_node_has_local_quorum",
+            "1 if this node can reach a local quorum of every partition. Absent unless the zones are sites."
+        ) { $0.ownSite?.localQuorum },
+        .gauge("toystore_site_reachable", "1 if this node can reach any member of another site.", labels: ["zone"]) {
+            node in node.otherSites.map { Series([$0.name], $0.reachable) }
+        },
+        .gauge(
+            "toystore_site_pending_writes",
+            "An upper bound of the copies that wait at this node for the members of another site.", labels: ["zone"]
+        ) { node in node.otherSites.map { Series([$0.name], $0.pendingWrites) } },
+        .gauge(
+            "toystore_site_behind_seconds",
+            "For how long the oldest of them has waited; 0 if none does. Absent if it is older than this node's start.",
+            labels: ["zone"]
+        ) { node in node.otherSites.map { Series([$0.name], $0.predatesRestart ? nil : $0.behindSeconds) } },
     ]
 
     static let gossip: [Metric] = [

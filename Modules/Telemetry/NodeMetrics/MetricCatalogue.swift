@@ -5,7 +5,7 @@ public enum MetricCatalogue {
     public static let sections: [(title: String, metrics: [Metric])] = [
         ("Requests", requests), ("Atomic operations", atomicOperations),
         ("Atomic databases", databases), ("Tables", tables), ("Connections", connections),
-        ("Node and membership", membership), ("Gossip", gossip), ("Hints and transfers", transfers),
+        ("Node and membership", membership), ("Sites", sites), ("Gossip", gossip), ("Hints and transfers", transfers),
         ("Repair", repair), ("Reaping and quarantine", reaping), ("Storage", storage), ("Damage", damage),
         ("Archive and standby", archive), ("Security", security), ("Process", process),
     ]

@@ -17,6 +17,7 @@ package struct NodeReadings: Sendable {
     struct NamedMember: Sendable {
         let name: String
         let id: NodeID
+        var zone: String = ""
 
         static let labelNames = ["member", "member_id"]
         var labels: [String] { [name, id.description] }
@@ -120,6 +121,10 @@ package struct NodeReadings: Sendable {
     let reapBlockers: [NamedMember]
     /// The problems of the cluster that this node knows of without asking others.
     let problems: [HealthProblem]
+    /// `nil` unless the zones are sites.
+    let ownSite: SiteStatus?
+    /// The other sites, with what waits for them at this node.
+    let otherSites: [SiteStatus]
 
     /// Reads a control plane, in O(members + partitions). `statistics` are its own, with the summary of repair.
     package init(of control: ControlPlane, statistics: NodeStatistics, runtime: Runtime, at now: Instant) {
@@ -142,7 +147,10 @@ package struct NodeReadings: Sendable {
 
         let unreachable = ring.members.indices.filter { !view.isReachable(MemberIndex($0)) }.map { ring.members[$0] }
         let down: [(member: NamedMember, downtime: Duration)] = unreachable.map {
-            (NamedMember(name: $0.name, id: $0.id), control.downtime(of: $0.id, at: now) ?? .zero)
+            (
+                NamedMember(name: $0.name, id: $0.id, zone: $0.effectiveZone),
+                control.downtime(of: $0.id, at: now) ?? .zero
+            )
         }
         unreachableCount = unreachable.count
         downMembers = Array(down.sorted { $0.downtime > $1.downtime }.prefix(Self.memberLimit))
@@ -155,7 +163,10 @@ package struct NodeReadings: Sendable {
         inboundBytes = inbound.bytesLeft
         inboundTime = inboundPartitions > 0 ? inbound.remaining : nil
         outboundPartitions = control.outboundPartitions.count
-        problems = control.status(from: [view.own: statistics], expectsAnswers: false, at: now).problems ?? []
+        let status: ClusterStatus = control.status(from: [view.own: statistics], expectsAnswers: false, at: now)
+        problems = status.problems ?? []
+        ownSite = status.ownSite
+        otherSites = Array((status.sites ?? []).filter { $0 != status.ownSite }.prefix(Self.memberLimit))
         reapBlockers = (statistics.reaping?.blockers ?? []).prefix(Self.memberLimit).map {
             NamedMember(name: membership[$0]?.name ?? "", id: $0)
         }

@@ -15,6 +15,70 @@ tests:
             exp_annotations:
               summary: n3 has been unreachable for more than two minutes.
               description: Start it, or give it up with toystore remove n3.
+  - name: a site that is cut off raises one alert, and only a member of the own site has its own
+    interval: 1m
+    input_series:
+      - {series: 'toystore_site_reachable{job="j",instance="n1",zone="west"}', values: 0+0x5}
+      - {series: 'toystore_site_reachable{job="j",instance="n2",zone="west"}', values: 0+0x5}
+      - {series: 'toystore_node_has_quorum{job="j",instance="n1"}', values: 0+0x5}
+      - {series: 'toystore_node_has_quorum{job="j",instance="n2"}', values: 0+0x5}
+      - {series: 'toystore_node_has_local_quorum{job="j",instance="n1"}', values: 1+0x5}
+      - {series: 'toystore_node_has_local_quorum{job="j",instance="n2"}', values: 1+0x5}
+      - series: 'toystore_member_down_seconds{job="j",instance="n1",member="n3",member_id="3",zone="east"}'
+        values: 0+60x5
+      - series: 'toystore_member_down_seconds{job="j",instance="n1",member="n4",member_id="4",zone="west"}'
+        values: 0+60x5
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: ToystoreSiteIsBehind
+        exp_alerts:
+          - &west
+            exp_labels: {severity: critical, job: j, zone: west}
+            exp_annotations:
+              summary: The site west cannot be reached, or is more than ten minutes behind.
+              description: Check the link between the sites. toystore status says what is still served, and what waits.
+      - {eval_time: 3m, alertname: ToystoreQuorumLost, exp_alerts: []}
+      - eval_time: 3m
+        alertname: ToystoreMemberDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: j, member: n3, member_id: "3"}
+            exp_annotations:
+              summary: n3 has been unreachable for more than two minutes.
+              description: Start it, or give it up with toystore remove n3.
+  - name: a node that is cut off alone has lost its quorum, and says nothing about the other site
+    interval: 1m
+    input_series:
+      - {series: 'toystore_site_reachable{job="j",instance="n1",zone="west"}', values: 0+0x5}
+      - {series: 'toystore_node_has_quorum{job="j",instance="n1"}', values: 0+0x5}
+      - {series: 'toystore_node_has_local_quorum{job="j",instance="n1"}', values: 0+0x5}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: ToystoreSiteIsBehind, exp_alerts: []}
+      - eval_time: 3m
+        alertname: ToystoreQuorumLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: j, instance: n1}
+            exp_annotations:
+              summary: n1 cannot reach a majority of the replicas of some keys.
+              description: Requests for these keys may fail. toystore status shows which members are down.
+  - name: a site is behind if writes wait for long, unless they wait for a member that is down
+    interval: 1m
+    input_series:
+      - {series: 'toystore_site_behind_seconds{job="j",instance="n1",zone="west"}', values: 0+60x15}
+      - {series: 'toystore_site_behind_seconds{job="j",instance="n1",zone="south"}', values: 0+60x15}
+      - series: 'toystore_member_down_seconds{job="j",instance="n1",member="n7",member_id="7",zone="south"}'
+        values: 0+60x15
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ToystoreSiteIsBehind, exp_alerts: []}
+      - {eval_time: 13m, alertname: ToystoreSiteIsBehind, exp_alerts: [*west]}
+  - name: writes of unknown age count once they have waited for ten minutes, and a steady trickle does not
+    interval: 1m
+    input_series:
+      - {series: 'toystore_site_pending_writes{job="j",instance="n1",zone="west"}', values: 9+0x15}
+      - {series: 'toystore_site_pending_writes{job="j",instance="n1",zone="south"}', values: 9+0x15}
+      - {series: 'toystore_site_behind_seconds{job="j",instance="n1",zone="south"}', values: 1+0x15}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: ToystoreSiteIsBehind, exp_alerts: []}
+      - {eval_time: 13m, alertname: ToystoreSiteIsBehind, exp_alerts: [*west]}
   - name: a cluster without any node raises an alert, and the other jobs of Prometheus do not
     interval: 1m
     input_series:

@@ -283,6 +283,16 @@ import WireFormat
         try expect(statistics, "00 00 00 00 11 0002 ac02")
     }
 
+    @Test func `the backlogs of zones, and the use of local quorums`() throws {
+        var statistics = NodeStatistics(keys: 0, bytes: 0, hintsPending: 0)
+        statistics.backlogs = [
+            ZoneBacklog(zone: "a", writes: 300, seconds: 2, predatesStart: false),
+            ZoneBacklog(zone: "b", writes: 3, seconds: 4, predatesStart: true),
+        ]
+        statistics.usesLocalQuorums = true
+        try expect(statistics, "00 00 00 00 28 000b", "01 61 ac02 02 00", "01 62 03 04 01", "29 0001 01")
+    }
+
     @Test func `the requests for databases and tables`() throws {
         var table = DataUsage(.table, name: "key")
         table.requestsPerSecond = 0.3

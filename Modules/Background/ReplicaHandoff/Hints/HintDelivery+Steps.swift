@@ -23,8 +23,9 @@ extension HintDelivery {
         return index
     }
 
-    mutating func add(_ dirtyPartition: DirtyPartition) {
+    mutating func add(_ dirtyPartition: DirtyPartition, as added: WaitingWrites) {
         let index = index(of: dirtyPartition.recipient)
+        recipients[index].dirt = added.adding(recipients[index].dirtyPartitions.isEmpty ? nil : recipients[index].dirt)
         let position = recipients[index].dirtyPartitions.firstIndex { $0.partition >= dirtyPartition.partition }
         if let position, recipients[index].dirtyPartitions[position].partition == dirtyPartition.partition {
             if recipients[index].dirtyPartitions[position].generation < dirtyPartition.generation {

@@ -1,4 +1,4 @@
-import Ring
+package import Ring
 public import StateMachines
 
 /// Sends nodes the writes that they missed, once they can be reached again, and then deletes the hints.
@@ -45,6 +45,16 @@ public struct HintDelivery: TransferMachine, Sendable {
     /// The nodes that still lack writes from a time when they were away, or did not take their hints.
     package var behind: [NodeID] { recipients.filter(\.isBehind).map(\.id) }
 
+    /// Returns what waits for some nodes. A dirty partition counts with all of its `records`.
+    ///
+    /// - Parameter storedHints: The number of hints in the store, for all nodes.
+    package func waiting(for nodes: [NodeID], storedHints: Int, records: (PartitionID) -> Int) -> [WaitingWrites] {
+        let chosen: [HintRecipient] = recipients.filter { nodes.contains($0.id) }
+        let hints: WaitingWrites? = chosen.compactMap(\.hints).total.map { $0.with(count: min($0.count, storedHints)) }
+        return chosen.compactMap { $0.dirt?.with(count: $0.dirtyPartitions.reduce(0) { $0 + records($1.partition) }) }
+            + [hints].compactMap(\.self)
+    }
+
     /// The nodes that are being served.
     public var delivering: [NodeID] { recipients.filter(\.isActive).map(\.id) }
 
@@ -66,18 +76,19 @@ public struct HintDelivery: TransferMachine, Sendable {
                 recipients[index].backlog = .waiting
             }
         case .inventory(let inventory):
+            let found = WaitingWrites(count: WaitingWrites.uncounted, since: now, predatesStart: true)
             for recipient in inventory.hintRecipients {
-                recipients[index(of: recipient)].addHints()
+                recipients[index(of: recipient)].addHints(found)
                 recipients[index(of: recipient)].backlog = .waiting
             }
             for dirtyPartition in inventory.dirtyPartitions {
-                add(dirtyPartition)
+                add(dirtyPartition, as: found.with(count: 0))
             }
         case .hintAdded(let recipient):
-            recipients[index(of: recipient)].addHints()
+            recipients[index(of: recipient)].addHints(WaitingWrites(count: 1, since: now))
             if view?.isReachable(recipient) != true { recipients[index(of: recipient)].backlog = .waiting }
         case .partitionDirtied(let dirtyPartition):
-            add(dirtyPartition)
+            add(dirtyPartition, as: WaitingWrites(count: 0, since: now))
         case .answered, .failed, .stored:
             handleResult(event, at: now, into: &effects)
         case .paused(let isPaused):

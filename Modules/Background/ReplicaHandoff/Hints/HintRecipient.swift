@@ -77,6 +77,11 @@ struct HintRecipient: Sendable {
     var dirtyPartitions: [DirtyPartition] = []
     var readyAt = Instant.zero
     var backoff = Backoff()
+    /// The hints that the store may have, and those of them that were added since the last pass began.
+    private(set) var hints: WaitingWrites?
+    private var laterHints: WaitingWrites?
+    /// Since when there have been ``dirtyPartitions``.
+    var dirt: WaitingWrites?
 
     init(id: NodeID) {
         self.id = id
@@ -107,7 +112,8 @@ struct HintRecipient: Sendable {
     // MARK: - Passes
 
     /// Notes that the store has new hints. The current pass may already be past their tokens.
-    mutating func addHints() {
+    mutating func addHints(_ added: WaitingWrites) {
+        (hints, laterHints) = (added.adding(hints), added.adding(laterHints))
         // A pass that was interrupted at its first listing will read them.
         guard pass != .interrupted(at: 0) else { return }
         nextPass = max(nextPass, .now)
@@ -124,7 +130,7 @@ struct HintRecipient: Sendable {
         switch pass {
         case .none:
             first = 0
-            nextPass = .none
+            (nextPass, laterHints) = (.none, nil)
             if backlog == .waiting { backlog = .inPass }
         case .running(let token), .interrupted(let token):
             first = token
@@ -142,7 +148,10 @@ struct HintRecipient: Sendable {
         }
         pass = .none
         if backlog == .inPass { backlog = .none }
-        guard nextPass == .later else { return false }
+        guard nextPass == .later else {
+            hints = nextPass == .none ? nil : laterHints
+            return false
+        }
         nextPass = .now
         return true
     }

@@ -26,7 +26,7 @@ extension OutboundTransfer {
                 if pending.contains(partition) { reconsider(partition, view, before: before, at: now) }
             }
         }
-        for partition in pending where lacksOwner(of: partition) { addToBacklog(partition) }
+        for partition in pending where lacksOwner(of: partition) { addToBacklog(partition, at: now) }
         handedOver.schedule(expectingMore: isHandingOver(in: view), at: now)
         handedOver.emitIfDue(timeout: configuration.requestTimeout, at: now, into: &effects)
     }
@@ -38,10 +38,11 @@ extension OutboundTransfer {
     }
 
     /// Adds a partition to the backlog if it has strays. The status shows a handover as a transfer instead.
-    mutating func addToBacklog(_ partition: PartitionID) {
+    mutating func addToBacklog(_ partition: PartitionID, at now: Instant) {
         guard Int(partition.index) < pending.capacity, pending.contains(partition),
             formerStrays.contains(partition) || view?.held.contains(partition) != true
         else { return }
+        if !backlog.contains(partition) { backlogStarts[partition] = WaitingWrites(count: 0, since: now) }
         backlog.insert(partition)
         if let index = pushes.firstIndex(where: { $0.push.partition == partition }) {
             pushes[index].coversBacklog = false
@@ -243,7 +244,7 @@ extension OutboundTransfer {
         failedReads.remove(partition)
         if push.hasFailedRead { failedReads.insert(partition) }
         guard push.outcome != .failed else {
-            addToBacklog(partition)
+            addToBacklog(partition, at: now)
             return delay(partition, at: now)
         }
         guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }

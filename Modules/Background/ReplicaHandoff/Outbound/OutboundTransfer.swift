@@ -78,6 +78,8 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     /// The pending partitions with strays that an owner has missed by its absence or a failure. One complete push ends
     /// that, so the backlog empties under a steady load too.
     var backlog: PartitionSet
+    /// When each partition has last entered the ``backlog``. Never iterated.
+    var backlogStarts: [PartitionID: WaitingWrites] = [:]
     var queue: PushQueue
     var pushes: [ActivePush] = []
     var handedOver: Relinquishments
@@ -98,12 +100,19 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     }
 
     /// The owners that may lack strays from a time when one of them was away. A node can occur several times.
-    package var behind: [NodeID] {
-        guard let view else { return [] }
-        return backlog.flatMap { partition in
-            let owners: [NodeID] = view.owners(of: partition).filter { $0 != view.own }
-            return owners.allSatisfy(view.isReachable) ? owners : owners.filter { !view.isReachable($0) }
+    package var behind: [NodeID] { backlog.flatMap(awaitingOwners(of:)) }
+
+    /// Returns the strays that wait for some nodes. A partition counts with all of its `records`, for each of them.
+    package func waiting(for nodes: [NodeID], records: (PartitionID) -> Int) -> [WaitingWrites] {
+        backlog.compactMap {
+            backlogStarts[$0]?.with(count: records($0) * awaitingOwners(of: $0).count(where: nodes.contains))
         }
+    }
+
+    private func awaitingOwners(of partition: PartitionID) -> [NodeID] {
+        guard let view else { return [] }
+        let owners: [NodeID] = view.owners(of: partition).filter { $0 != view.own }
+        return owners.allSatisfy(view.isReachable) ? owners : owners.filter { !view.isReachable($0) }
     }
 
     /// Handles an event in O(pushes), or O(partitions × replicas) for a new view.
@@ -116,18 +125,19 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         case .returned(let node):
             guard let view else { break }
             queue.endBackoffs(at: now) { view.isOwner(node, of: $0) }
-            for partition in pending where view.isOwner(node, of: partition) { addToBacklog(partition) }
+            for partition in pending where view.isOwner(node, of: partition) { addToBacklog(partition, at: now) }
         case .viewAdopted(let epoch):
             adopted = epoch
             resumeHandovers(at: now)
         case .inventory(let inventory):
             for partition in inventory.partitions {
                 addStray(partition, at: now)
-                addToBacklog(partition)
+                addToBacklog(partition, at: now)
+                backlogStarts[partition]?.predatesStart = true
             }
         case .storedWithoutOwning(let partition):
             handleUnownedEntry(partition, at: now)
-            if lacksOwner(of: partition) { addToBacklog(partition) }
+            if lacksOwner(of: partition) { addToBacklog(partition, at: now) }
         case .answered, .failed, .stored:
             handleResult(event, at: now, into: &effects)
         case .paused(let isPaused):

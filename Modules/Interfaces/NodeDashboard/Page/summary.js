@@ -53,6 +53,8 @@ const headlines = {
 const color = ({ kind }) => (["split", "quorum", "storage", "damage"].includes(kind) ? "bad" : "warning");
 
 function headline(cluster) {
+  const cut = (cluster.status.sites ?? []).filter((site) => !site.reachable).map((site) => site.name);
+  if (cut.length > 0) return ["bad", `The ${cut.length === 1 ? "site" : "sites"} ${format.list(cut)} cannot be reached`];
   const down = names(cluster, (member) => !member.reachable);
   const [change] = ["joining", "leaving", "waiting"].flatMap((state) => {
     const members = names(cluster, (member) => member.reachable && member.state === state);
@@ -90,7 +92,16 @@ function figures(cluster) {
     ["Data", format.bytes(total("bytes")), disk],
     ["Hints", format.roughly(hints), "to deliver", hints > 0 && "warning"],
     ...repairFigures(repair),
+    ...(status.sites ?? []).map(siteFigure),
   ];
+}
+
+function siteFigure({ name, reachable, pendingWrites, behindSeconds, predatesRestart, allReported }) {
+  const title = `Site ${name}, behind`;
+  const tone = reachable ? pendingWrites > 0 && "warning" : "bad";
+  if (!allReported && pendingWrites === 0) return [title, "–", "not all members have reported", tone];
+  const time = `${allReported && !predatesRestart ? "" : "≥ "}${format.duration(behindSeconds)}`;
+  return [title, time, `${allReported ? "" : "at least "}${format.count(pendingWrites, "write")} waiting`, tone];
 }
 
 function repairFigures(repair) {

@@ -144,11 +144,11 @@ final class APIHandler {
             responder.respond(with: Reply(file))
         case .status(.health):
             responder.respond(with: .alive)
-        case .readiness(let needsQuorum):
+        case .readiness(let needsQuorum, let mayBeLocal):
             // A load balancer has to avoid a standby, but a supervisor must be able to restart its nodes in turn.
             if needsQuorum, gate.isStandby() { throw GateRefusal.standby }
-            try gate.perform(.readiness(), in: client) { state in
-                respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum) }
+            try gate.perform(mayBeLocal ? .localReadiness() : .readiness(), in: client) { state in
+                respondFromAnyThread { _ in Reply(state, needsQuorum: needsQuorum && !mayBeLocal) }
             }
         case .repair(let request):
             try gate.perform(.repair(request), in: client) { status in

@@ -47,7 +47,7 @@ enum ParsedRequest {
     /// Reads the node's metrics.
     case metrics(MetricsSnapshot.Format)
     /// Asks whether the node is ready.
-    case readiness(needsQuorum: Bool)
+    case readiness(needsQuorum: Bool, mayBeLocal: Bool)
     /// Anything that does not concern values.
     case status(Route)
 
@@ -132,7 +132,7 @@ enum ParsedRequest {
                 self = .events(withStatus: parameters.wantsStatus)
             case (.readiness, _):
                 let parameters = try QueryParameters(query: target.query, known: [.quorum], limits: limits)
-                self = .readiness(needsQuorum: parameters.needsQuorum)
+                self = .readiness(needsQuorum: parameters.needsQuorum, mayBeLocal: parameters.acceptsLocalQuorum)
             case (.metrics, _):
                 _ = try QueryParameters(query: target.query, known: [], limits: limits)
                 self = .metrics(MediaType.prefersOpenMetrics(accept: head.accept) ? .openMetrics : .prometheus)

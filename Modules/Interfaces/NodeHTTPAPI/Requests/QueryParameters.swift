@@ -63,6 +63,8 @@ struct QueryParameters {
     var wantsStatus = false
     /// Whether a node counts as ready only if it has a quorum.
     var needsQuorum = false
+    /// Whether a local quorum is enough for that.
+    var acceptsLocalQuorum: Bool = false
     /// The token at which a listing begins.
     var from: UInt64 = 0
     /// How long the node waits for a change.
@@ -117,6 +119,7 @@ struct QueryParameters {
             increment = amount
         case .local: isLocal = try name.flag(value)
         case .status: wantsStatus = try name.flag(value)
+        case .quorum where value == "local": (needsQuorum, acceptsLocalQuorum) = (true, true)
         case .quorum: needsQuorum = try name.flag(value)
         case .action: actionName = value
         case .from:

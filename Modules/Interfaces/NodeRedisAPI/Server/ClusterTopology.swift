@@ -54,7 +54,8 @@ struct ClusterTopology {
             func reply(with names: [String: String]) -> Command {
                 let topology = ClusterTopology(
                     status, at: own, listsOthers: advertised == nil, names: names,
-                    servesAlone: api.configuration.servesAlone)
+                    servesAlone: api.configuration.servesAlone,
+                    servesLocally: api.configuration.servesLocally && !api.configuration.isAtomic)
                 return .reply(topology.reply(to: question))
             }
             guard name != nil, question != .info, question != .myid else { return reply(with: [:]) }
@@ -90,8 +91,11 @@ struct ClusterTopology {
     ///   - listsOthers: Whether the client can reach the other members at their own addresses.
     ///   - names: The names in place of these addresses, by the IDs of their members.
     ///   - servesAlone: Whether R and W are 1.
-    init(_ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, names: [String: String], servesAlone: Bool)
-    {
+    ///   - servesLocally: Whether a local quorum is enough for the reads and writes of this port.
+    init(
+        _ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, names: [String: String], servesAlone: Bool,
+        servesLocally: Bool
+    ) {
         master = Node(id: status.`self`, endpoint: endpoint)
         let admitted = status.members.filter { $0.isPresent && $0.state != "waiting" }
         replicas = admitted.filter { listsOthers && $0.id != status.`self` }.compactMap { member in
@@ -102,9 +106,10 @@ struct ClusterTopology {
             return node
         }
         let problems = status.members.first { $0.id == status.`self` }?.problems ?? []
-        hasQuorum = !problems.contains { $0.kind == HealthProblem.Kind.quorum.rawValue }
-        isCutOff =
-            !servesAlone && !hasQuorum && 2 * admitted.count(where: \.reachable) <= min(status.replicas, admitted.count)
+        let site: SiteStatus? = servesLocally ? status.ownSite : nil
+        hasQuorum = site?.localQuorum == true || !problems.contains { $0.kind == HealthProblem.Kind.quorum.rawValue }
+        let copies: Int = min(status.replicas, admitted.count) / (site == nil ? 1 : status.sites?.count ?? 1)
+        isCutOff = !servesAlone && !hasQuorum && 2 * admitted.count(where: \.reachable) <= copies
     }
 
     func reply(to question: Question) -> Reply {

@@ -46,6 +46,8 @@ public struct ControlConfiguration: Sendable {
     package var trustDiskAfter: Duration? = CatchUp.standardPatience
     /// What the node does when its disk or its memory fills up.
     package var whenFull: WhenFull = .refuse
+    /// Whether the node reads or writes with local quorums by default. Only the status depends on it.
+    package var usesLocalQuorums: Bool = false
 
     /// Creates the standard configuration of a cluster.
     public init(cluster: String, ring: RingConfiguration) {

@@ -65,11 +65,15 @@ struct ClusterReport {
                     etaSeconds: transfer.millisecondsLeft.map { Double($0) / 1000 })
             }
         }
+        let sites: SiteSurvey = SiteSurvey(cluster)
+        let frailty: String? = statistics.values.contains(where: \.usesLocalQuorums) ? sites.frailty : nil
         var status = ClusterStatus(
             cluster: cluster.configuration.cluster, epoch: view.ring.epoch.measure,
             partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
-            transfers: transfers, notes: notes + earlyExpiry(in: statistics) + disagreements(in: statistics))
+            transfers: transfers,
+            notes: notes + [frailty].compactMap(\.self) + earlyExpiry(in: statistics) + disagreements(in: statistics))
+        if !sites.names.isEmpty { status.sites = sites.statuses(from: statistics) }
         status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
         return status
     }
@@ -77,9 +81,12 @@ struct ClusterReport {
     var notes: [String] {
         let absence =
             cluster.isInRing ? nil : "the node that answers is not a member any more: it has left, or was removed"
+        let sites: SiteSurvey = SiteSurvey(cluster)
+        // The obstacle would suggest to remove the members of a site that is only cut off.
+        let obstacle: String? = sites.cut.isEmpty ? evictionObstacle?.description : nil
         return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
-            + [evictionObstacle?.description, lateHandover].compactMap(\.self)
-            + cluster.names(of: view.distances.far).map {
+            + [obstacle, lateHandover].compactMap(\.self)
+            + cluster.names(of: view.distances.far.filter { !sites.isFarWithItsSite($0) }).map {
                 "\($0) is far from most members: it keeps its copies, but is the last to coordinate requests"
             }
     }
@@ -128,8 +135,9 @@ struct ClusterReport {
             return "\(Wording.count(placed.count, "copy", "copies")) of each key: "
                 + "\(Wording.count(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"
         }
-        // With three zones, none has a majority of the copies.
-        let (zones, needed) = (Set(placed.map(\.effectiveZone)), min(replicas, 3))
+        // With three zones, none has a majority of the copies. With three copies for each, two serve on their own.
+        let needed: Int = replicas >= 2 * SiteSurvey.replicasPerSite ? 2 : min(replicas, 3)
+        let zones: Set<String> = Set(placed.map(\.effectiveZone))
         guard zones != [""], zones.count < needed else { return nil }
         return
             "the \(replicas) copies of each key are in \(Wording.count(zones.count, "zone")), so several can fail "

@@ -17,6 +17,7 @@ struct NodeCondition {
     let awaitedHolders: [NodeID]
 
     private var machines: TransferMachines { background.machines }
+    var sites: SiteSurvey { SiteSurvey(cluster) }
 
     func isServing(acceptsWrites: Bool) -> Bool {
         hasData(acceptsWrites: acceptsWrites) && !expectedHolders.contains { cluster.view.isReachable($0) }
@@ -97,7 +98,9 @@ struct NodeCondition {
         let silent = cluster.names(of: awaitedHolders)
         if !silent.isEmpty {
             text += "; the others may only be at \(silent.joined(separator: ", ")), which cannot be reached: "
-            text += "start what is down, or give it up with toystore remove \(silent.joined(separator: " "))"
+            text +=
+                sites.advice(about: awaitedHolders)
+                ?? "start what is down, or give it up with toystore remove \(silent.joined(separator: " "))"
         }
         if progress.partitionsDamaged > 0 {
             text += "; \(Wording.count(progress.partitionsDamaged, "is damaged at its", "are damaged at their")) "
@@ -115,7 +118,8 @@ struct NodeCondition {
         }
         let names = cluster.names(of: machines.generations.awaited)
         guard !names.isEmpty else { return text }
-        return "\(text); it waits for \(names.joined(separator: ", ")): start what is down, or remove it"
+        let advice: String = sites.advice(about: machines.generations.awaited) ?? "start what is down, or remove it"
+        return "\(text); it waits for \(names.joined(separator: ", ")): \(advice)"
     }
 
     /// Returns the ``DepartureObstacle`` as a sentence, or `nil` if there is none.
@@ -141,7 +145,8 @@ struct NodeCondition {
         let count = cluster.ownRecord?.holdings.count ?? 0
         var text = "it hands over " + (count > 0 ? Wording.count(count, "partition") : "the last copies and hints")
         let view = cluster.view
-        if let advice = Wording.unreachable(view.ring.members.filter { !view.isReachable($0.id) }.map(\.name)) {
+        let down: [Member] = view.ring.members.filter { !view.isReachable($0.id) }
+        if let advice = sites.advice(about: down.map(\.id)) ?? Wording.unreachable(down.map(\.name)) {
             text += "; \(advice)"
         }
         if damagedRecords > 0 {
@@ -173,6 +178,8 @@ struct NodeCondition {
             keys: UInt64(usage.keys), bytes: UInt64(usage.bytes),
             hintsPending: UInt64(reader.hintCount + strays), transfers: Array(transfers))
         statistics.damagedRecords = UInt64(reader.damagedRecords)
+        statistics.usesLocalQuorums = cluster.configuration.usesLocalQuorums
+        statistics.backlogs = backlogs(storedHints: reader.hintCount, at: now) { summaries[Int($0.index)].records }
         statistics.tombstones = UInt64(usage.deleted)
         statistics.expiredEarly = background.earlyExpiry?.machine.count ?? 0
         statistics.quarantinedKeys = UInt64(reader.quarantinedCount)
@@ -189,6 +196,21 @@ struct NodeCondition {
                 machines.reaper, machines.generations, quarantinedKeys: reader.quarantinedCount)
         }
         return statistics
+    }
+
+    /// Returns what waits here for each other zone. `records` counts those of a partition in the store.
+    private func backlogs(storedHints: Int, at now: Instant, records: (PartitionID) -> Int) -> [ZoneBacklog] {
+        let sites: SiteSurvey = sites
+        return sites.zones.filter { $0 != cluster.ownRecord?.effectiveZone }.compactMap { zone in
+            let members: [NodeID] = sites.members(of: zone)
+            let parts: [WaitingWrites] =
+                machines.hints.waiting(for: members, storedHints: storedHints, records: records)
+                + machines.outbound.waiting(for: members, records: records)
+            guard let all = parts.total else { return nil }
+            let seconds: UInt64 = UInt64(clamping: all.since.nanoseconds(to: now) / 1_000_000_000) + 1
+            return ZoneBacklog(
+                zone: zone, writes: UInt64(all.count), seconds: seconds, predatesStart: all.predatesStart)
+        }
     }
 
     /// Returns the state of the damage in the store that `reader` reads, or `nil` if it has none.

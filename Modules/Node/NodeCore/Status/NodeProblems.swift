@@ -43,7 +43,7 @@ struct NodeProblems {
         return HealthProblem(
             .stuck,
             "\(name) waits for the copies of \(names(of: overdue)) because of --trust-disk-after, and meanwhile neither "
-                + "votes in atomic operations nor sends their partitions to new owners: start or remove what is down")
+                + "votes in atomic operations nor sends their partitions to new owners: \(advice(about: overdue))")
     }
 
     private func abstention(of name: String) -> HealthProblem? {
@@ -109,10 +109,23 @@ struct NodeProblems {
                 "\(name) cannot serve atomic operations in some partitions, because a member is down and another waits "
                     + "for its copies: start the members that are down, or wait for --trust-disk-after")
         }
+        return majorityInCut
+            ?? HealthProblem(
+                .quorum,
+                "\(name) cannot reach a majority of the replicas of some partitions, so requests may fail or miss recent "
+                    + "writes: start the members that are down, or check the network")
+    }
+
+    /// It names no node, so that the status has it once.
+    private var majorityInCut: HealthProblem? {
+        let (cut, view): ([String], ClusterView) = (condition.sites.cut, cluster.view)
+        guard !cut.isEmpty else { return nil }
+        let isPartial: Bool = view.ring.partitions.contains { view.hasMajority(of: $0) { view.isReachable($0) } }
         return HealthProblem(
             .quorum,
-            "\(name) cannot reach a majority of the replicas of some partitions, so requests may fail or miss recent "
-                + "writes: start the members that are down, or check the network")
+            "without \(Wording.sites(cut)), what needs a majority is not served\(isPartial ? " for some keys" : ""): "
+                + "strict requests with usual quorums, atomic operations, atomic databases, tables, feeds and restore "
+                + "points; sloppy requests with usual quorums may fail too")
     }
 
     private func reach(of name: String) -> HealthProblem? {
@@ -142,7 +155,8 @@ struct NodeProblems {
         if !condition.awaitedHolders.isEmpty {
             let names = names(of: condition.awaitedHolders)
             return HealthProblem(
-                .stuck, "\(name) cannot get its partitions without \(names): start or remove what is down")
+                .stuck, "\(name) cannot get its partitions without \(names): \(advice(about: condition.awaitedHolders))"
+            )
         }
         let share = cluster.published
         // A member that only restores its own damage has reported that already.
@@ -186,6 +200,10 @@ struct NodeProblems {
             return nil
         }
         return HealthProblem(.reaping, message)
+    }
+
+    private func advice(about awaited: [NodeID]) -> String {
+        condition.sites.advice(about: awaited) ?? "start or remove what is down"
     }
 
     /// Returns the first names of some members.

@@ -121,7 +121,13 @@ public struct ServerConfiguration: Sendable {
         set { (write, writesLocally) = (newValue.size, newValue == .local) }
     }
     /// Whether one replica is enough for both.
-    package var servesAlone: Bool { [readLevel, writeLevel].allSatisfy { $0 == .size(.one) || $0 == .size(.count(1)) } }
+    package var servesAlone: Bool {
+        [readLevel, writeLevel].allSatisfy { $0 == .size(.one) || $0 == .size(.count(1)) }
+    }
+    /// Whether a local quorum is enough for both.
+    package var servesLocally: Bool {
+        [readLevel, writeLevel].allSatisfy { [.local, .size(.one), .size(.count(1))].contains($0) }
+    }
     /// Whether a read first asks only as many replicas as it needs, and the others only if these are slow. If not, it
     /// asks all at once.
     public var isHedging = ShardConfiguration().isHedging
@@ -245,6 +251,7 @@ extension ServerConfiguration {
         control.evictAfter = evictAfter
         control.trustDiskAfter = trustDiskAfter
         control.whenFull = whenFull
+        control.usesLocalQuorums = readsLocally || writesLocally
         (control.listing.read, control.listing.readsLocally) = (readLevel.size, readsLocally)
         control.listing.timeout = timeout
         control.repair.period = max(compareEvery, .seconds(1))

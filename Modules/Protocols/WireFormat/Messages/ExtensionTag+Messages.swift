@@ -79,4 +79,8 @@ extension ExtensionTag {
     static let replaced: ExtensionTag = ExtensionTag(rawValue: 38)
     /// In the answer of a replica that abstains, without content: its store has lost records of unknown keys.
     static let lacksRecords: ExtensionTag = ExtensionTag(rawValue: 39)
+    /// In ``NodeStatistics``: a `ZoneBacklog` for each zone for which writes wait.
+    static let backlogs: ExtensionTag = ExtensionTag(rawValue: 40)
+    /// In ``NodeStatistics``: 1 byte, which is 1 if the node reads or writes with local quorums by default.
+    static let usesLocalQuorums: ExtensionTag = ExtensionTag(rawValue: 41)
 }

@@ -30,6 +30,8 @@ public import StateMachines
 /// | extension | the recent requests for databases and tables, one after the other |
 /// | extension | the room for new values, a varint |
 /// | extension | for each shared setting, its name with its length, and its value as a varint |
+/// | extension | the backlogs of other zones, one after the other |
+/// | extension | 1, if the node uses local quorums by default |
 public struct NodeStatistics: Hashable, Sendable {
     /// The number of keys with a value on the node's disk, including expired ones.
     public var keys: UInt64
@@ -75,6 +77,10 @@ public struct NodeStatistics: Hashable, Sendable {
     package var freeBytes: UInt64?
     /// The settings that all members should share, by their names.
     package var sharedSettings: [String: UInt64] = [:]
+    /// What waits at the node for other zones, sorted by zone. A zone for which nothing waits is left out.
+    package var backlogs: [ZoneBacklog] = []
+    /// Whether the node runs with `--read local` or `--write local`.
+    package var usesLocalQuorums: Bool = false
 
     /// The maximum number of transfers in a message.
     public static let transferLimit = 64
@@ -157,6 +163,14 @@ public struct NodeStatistics: Hashable, Sendable {
                 }
             }
         }
+        if isExtended, !backlogs.isEmpty {
+            buffer.writeExtension(.backlogs) { field in
+                for backlog in backlogs { backlog.encode(into: &field) }
+            }
+        }
+        if isExtended, usesLocalQuorums {
+            buffer.writeExtension(.usesLocalQuorums) { $0.writeInteger(UInt8(1)) }
+        }
     }
 
     /// Decodes statistics that fill the buffer.
@@ -197,6 +211,9 @@ public struct NodeStatistics: Hashable, Sendable {
                     guard exchange(&last, with: name) < name else { throw .invalid("the order of the settings") }
                     sharedSettings[name] = try field.decodeVarint("the value of a setting")
                 }
+            case .backlogs:
+                while field.readableBytes > 0 { backlogs.append(try ZoneBacklog(decoding: &field)) }
+            case .usesLocalQuorums: usesLocalQuorums = try field.decodeFlag("whether quorums are local")
             default: break
             }
         }

@@ -1,0 +1,155 @@
+import Coordinator
+import Ring
+import StateMachines
+import Testing
+import WireFormat
+
+@testable import ClusterSimulator
+@testable import NodeCore
+
+/// What the status says about sites. The hosts are in `zone-0`, `zone-1` and so on, in turn.
+@Suite struct SiteStatusTests {
+    private func sites(_ zones: Int, hosts: Int, replicas: Int, hintLimit: Int = 1000) throws -> VirtualCluster {
+        let ring = try #require(RingConfiguration(partitions: 8, replicas: replicas))
+        return try VirtualCluster.resting(hosts) { ($0.ring, $0.zones, $0.hintLimit) = (ring, zones, hintLimit) }
+    }
+
+    private func cutOff(zone: Int, of zones: Int, in cluster: VirtualCluster) {
+        let all = cluster.hosts.indices
+        cluster.partition(all.filter { $0 % zones == zone }, from: all.filter { $0 % zones != zone })
+        cluster.run(.seconds(15))
+    }
+
+    private func write(_ keys: Range<Int>, in cluster: VirtualCluster) throws {
+        for key in keys {
+            #expect(try cluster.put("\(key)", "value", of: 0, RequestOptions(write: .count(2))).dot != nil)
+        }
+        cluster.run(.seconds(1))
+    }
+
+    private func site(_ zone: Int, in cluster: VirtualCluster) throws -> SiteStatus {
+        try #require(try cluster.status(at: 0).sites?.first { $0.name == "zone-\(zone)" })
+    }
+
+    @Test func `a cut between two sites is said once, with what is served and what is not`() throws {
+        let cluster = try sites(2, hosts: 6, replicas: 6)
+        #expect(try cluster.status(at: 0).notes == [] && cluster.problems(at: 0) == [])
+        cutOff(zone: 1, of: 2, in: cluster)
+        let problems = try cluster.problems(at: 0)
+        #expect(problems.map(\.kind) == ["quorum", "unreachable"])
+        #expect(
+            problems.first?.message.hasPrefix("without the site zone-1, what needs a majority is not served: ") == true)
+        let absence = "the site zone-1 cannot be reached; plain keys are still served with local quorums: "
+        #expect(problems.last?.message.hasPrefix(absence) == true)
+        #expect(!problems.contains { $0.message.contains("remove") || $0.message.contains("host-") })
+
+        cluster.crash(2)
+        cluster.run(.seconds(5))
+        #expect(try cluster.problems(at: 0).last?.message == "host-2 cannot be reached: start or remove it")
+        #expect(try site(0, in: cluster).localQuorum)
+        cluster.crash(4)
+        cluster.run(.seconds(5))
+        #expect(try cluster.status(at: 0).siteAbsence?.contains("some keys lack a local quorum") == true)
+    }
+
+    @Test func `of three sites, the two that reach each other serve everything`() throws {
+        let cluster = try sites(3, hosts: 9, replicas: 9)
+        cutOff(zone: 2, of: 3, in: cluster)
+        try write(0..<4, in: cluster)
+        let problems = try cluster.problems(at: 0)
+        #expect(problems.count == 1 && problems[0].message.contains("and so is all that needs a majority"))
+        #expect(try cluster.problems(at: 2).last?.message.hasPrefix("the sites zone-0 and zone-1 cannot be") == true)
+        let (reached, cut) = (try site(1, in: cluster), try site(2, in: cluster))
+        #expect(reached.pendingWrites == 0 && !reached.allReported && cut.pendingWrites == 12 && cut.allReported)
+    }
+
+    @Test func `zones with one owner each are not sites`() throws {
+        let cluster = try sites(3, hosts: 3, replicas: 3)
+        cutOff(zone: 2, of: 3, in: cluster)
+        #expect(try cluster.status(at: 0).sites == nil)
+        #expect(try cluster.problems(at: 0).map(\.message) == ["host-2 cannot be reached: start or remove it"])
+    }
+
+    /// Without hints, each partition is marked for each owner.
+    @Test(arguments: [1000, 0])
+    func `a site is behind since its first missed write, also after restarts, until it has all`(hintLimit: Int) throws {
+        let cluster = try sites(2, hosts: 6, replicas: 6, hintLimit: hintLimit)
+        cutOff(zone: 1, of: 2, in: cluster)
+        #expect(try site(1, in: cluster) == SiteStatus(name: "zone-1", reachable: false, localQuorum: false))
+        try write(0..<5, in: cluster)
+        cluster.run(.seconds(30))
+        try write(5..<10, in: cluster)
+        let waiting = try site(1, in: cluster)
+        #expect(waiting.pendingWrites == 30 && (32...34).contains(waiting.behindSeconds) && !waiting.predatesRestart)
+
+        for host in [0, 2, 4] {
+            try cluster.stop(host)
+            try cluster.start(host)
+        }
+        cluster.run(.seconds(20))
+        let found = try site(1, in: cluster)
+        #expect(found.pendingWrites == 30 && found.predatesRestart)
+        #expect(cluster.hosts[0].node?.readiness == .ready(hasQuorum: false))
+
+        cluster.heal()
+        cluster.run(.seconds(60))
+        #expect(try site(1, in: cluster) == SiteStatus(name: "zone-1", reachable: true, localQuorum: true))
+    }
+
+    @Test func `hints for the own site do not count for another`() throws {
+        let cluster = try sites(2, hosts: 6, replicas: 6)
+        cluster.crash(2)
+        cluster.run(.seconds(15))
+        try write(0..<10, in: cluster)
+        cutOff(zone: 1, of: 2, in: cluster)
+        try write(10..<12, in: cluster)
+        #expect(try site(1, in: cluster).pendingWrites == 6 && site(1, in: cluster).behindSeconds <= 3)
+    }
+
+    @Test func `copies at fallback nodes wait for the site too`() throws {
+        let cluster = try sites(2, hosts: 8, replicas: 6)
+        cutOff(zone: 1, of: 2, in: cluster)
+        try write(0..<5, in: cluster)
+        // Each key has three hints at its coordinator, and one copy for three owners at the fourth member.
+        #expect(try site(1, in: cluster).pendingWrites == 30)
+    }
+
+    @Test func `a departure that waits for a site does not suggest to remove its members`() throws {
+        let cluster = try sites(2, hosts: 8, replicas: 6)
+        cutOff(zone: 1, of: 2, in: cluster)
+        try cluster.apply([.leave(cluster.hosts[2].id)], through: 0, accepting: Set(MembershipPlan.Risk.allCases))
+        cluster.run(.seconds(30))
+        let problems = try cluster.problems(at: 0).map(\.message)
+        #expect(problems.contains { $0.hasSuffix("wait for the site zone-1") })
+        #expect(!problems.contains { $0.contains("remove") })
+    }
+
+    @Test(
+        arguments: [
+            (6, 6, nil), (5, 6, "the site zone-1, where some keys have fewer than 3 owners: add 1 member to zone-1"),
+            (
+                6, 4,
+                "the sites zone-0 and zone-1, where some keys have fewer than 3 owners: move to a new cluster with --replicas 6"
+            ),
+        ] as [(Int, Int, String?)])
+    func `a note says if local quorums cannot outlast one member`(hosts: Int, replicas: Int, note: String?) throws {
+        let cluster = try sites(2, hosts: hosts, replicas: replicas)
+        func notes(isLocal: Bool) throws -> [String]? {
+            let status = try cluster.status(at: 0) { $0.usesLocalQuorums = isLocal }
+            #expect(status.problems == [])
+            return status.notes?.filter { $0.contains("local") }
+        }
+        #expect(try notes(isLocal: false) == [])
+        #expect(try notes(isLocal: true) == note.map { ["local quorums cannot outlast one member in \($0)"] } ?? [])
+    }
+
+    @Test func `the members of the smaller site are far, which needs no note`() throws {
+        let cluster = try sites(2, hosts: 7, replicas: 6)
+        for (one, other) in cluster.hosts.indices.flatMap({ one in cluster.hosts.indices.map { (one, $0) } })
+        where one % 2 != other % 2 {
+            cluster.world.network.delays[World.pair(one, other)] = 40_000_000
+        }
+        cluster.run(.seconds(90))
+        #expect(cluster.hosts[0].node?.view.distances.far.count == 3 && cluster.hosts[0].node?.notes == [])
+    }
+}
