@@ -77,7 +77,7 @@ import WireFormat
         let list = SickList(notes: [note])
         let members = [1, 2, 3].map(Self.node)
         let passedOver = members.map(list.passesOver)
-        let cutOff = members.map(list.memberCutOff)
+        let cutOff = members.map { list.memberCutOff(from: $0) }
         #expect(passedOver == [true, true, false])
         #expect(cutOff == [nil, members[0], nil])
     }

@@ -1,6 +1,7 @@
 import Coordinator
 import Ring
 import StateMachines
+import Storage
 import Testing
 import WireFormat
 
@@ -110,8 +111,19 @@ import WireFormat
         let cluster = try sites(2, hosts: 8, replicas: 6)
         cutOff(zone: 1, of: 2, in: cluster)
         try write(0..<5, in: cluster)
-        // Each key has three hints at its coordinator, and one copy for three owners at the fourth member.
-        #expect(try site(1, in: cluster).pendingWrites == 30)
+        let hints = cluster.hosts.reduce(0) { $0 + ($1.node?.reader.hintCount ?? 0) }
+        // Each key also has a copy for three owners at the fourth member.
+        let waiting = try site(1, in: cluster).pendingWrites
+        #expect(waiting == hints + 15)
+    }
+
+    @Test(arguments: [(1, 6), (2, 5)])
+    func `only a broken link within a site keeps a member from being ready`(farEnd: Int, readyCount: Int) throws {
+        let cluster = try sites(2, hosts: 6, replicas: 6)
+        cluster.partition([0], from: [farEnd])
+        cluster.run(.seconds(15))
+        #expect(cluster.hosts[0].node?.view.sick.passesOver(cluster.hosts[0].id) == true)
+        #expect(cluster.hosts.count { $0.node?.readiness == .ready(hasQuorum: true) } == readyCount)
     }
 
     @Test func `a departure that waits for a site does not suggest to remove its members`() throws {

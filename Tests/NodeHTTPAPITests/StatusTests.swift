@@ -66,7 +66,7 @@ struct StatusTests {
 
     @Test("A load balancer can keep a node that reaches only a local quorum")
     func localReadiness() async throws {
-        try await TestServer.run { server in
+        try await TestServer.run { (server) async throws in
             #expect(try await server.ask("GET", "/readyz?quorum=local").status == 200)
             server.node.withState { $0.readiness = .ready(hasQuorum: false) }
             #expect(try await server.ask("GET", "/readyz?quorum=local").status == 503)

@@ -100,12 +100,11 @@ import Testing
     }
 
     @Test(arguments: [
-        (true, false, true, 3, "ok", "*1"), (true, false, false, 2, "fail", "*1"),
-        (true, false, false, 1, "fail", "-C"),
-        (false, false, true, 3, "fail", "-C"), (true, true, true, 3, "fail", "-C"),
+        (true, true, 3, "ok", "*1"), (true, false, 2, "fail", "*1"), (true, false, 1, "fail", "-C"),
+        (false, true, 3, "fail", "-C"),
     ])
-    func `in a cut, a port with local quorums keeps its clients while its site can serve them`(
-        isLocal: Bool, isAtomic: Bool, hasLocalQuorum: Bool, reached: Int, state: String, slots: String
+    func `in a cut, a node with local quorums keeps its clients while its site can serve them`(
+        isLocal: Bool, hasLocalQuorum: Bool, reached: Int, state: String, slots: String
     ) throws {
         (node.members, node.replicas) = (Self.members(8), 6)
         for index in 0..<8 { node.members[index].zone = index < 4 ? "a" : "b" }
@@ -114,7 +113,7 @@ import Testing
         }
         loseQuorum(reaching: reached)
         var configuration = RedisAPIConfiguration()
-        (configuration.servesLocally, configuration.isAtomic) = (isLocal, isAtomic)
+        configuration.servesLocally = isLocal
         let connection = try TestConnection(to: node, configuration: configuration)
         #expect(connection.send("CLUSTER INFO").contains("|cluster_state:\(state)|"))
         #expect(connection.send("CLUSTER SLOTS").hasPrefix(slots))

@@ -55,7 +55,7 @@ struct ClusterTopology {
                 let topology = ClusterTopology(
                     status, at: own, listsOthers: advertised == nil, names: names,
                     servesAlone: api.configuration.servesAlone,
-                    servesLocally: api.configuration.servesLocally && !api.configuration.isAtomic)
+                    servesLocally: api.configuration.servesLocally)
                 return .reply(topology.reply(to: question))
             }
             guard name != nil, question != .info, question != .myid else { return reply(with: [:]) }
@@ -91,7 +91,7 @@ struct ClusterTopology {
     ///   - listsOthers: Whether the client can reach the other members at their own addresses.
     ///   - names: The names in place of these addresses, by the IDs of their members.
     ///   - servesAlone: Whether R and W are 1.
-    ///   - servesLocally: Whether a local quorum is enough for the reads and writes of this port.
+    ///   - servesLocally: Whether a local quorum is enough for R and W.
     init(
         _ status: ClusterStatus, at endpoint: Endpoint, listsOthers: Bool, names: [String: String], servesAlone: Bool,
         servesLocally: Bool

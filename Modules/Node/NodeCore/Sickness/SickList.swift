@@ -18,10 +18,10 @@ struct SickList: Equatable, Sendable {
 
     /// Returns the far end of a broken link because of which a member is not ready. Only the end with the greater ID
     /// gives way, so that broken links always leave a member ready.
-    func memberCutOff(from node: NodeID) -> NodeID? {
+    func memberCutOff(from node: NodeID, where counts: (NodeID) -> Bool = { _ in true }) -> NodeID? {
         let farEnds: [NodeID] = notes.flatMap {
             $0.member == node ? $0.unreached : $0.unreached.contains(node) ? [$0.member] : []
         }
-        return farEnds.first { $0 < node }
+        return farEnds.first { $0 < node && counts($0) }
     }
 }

@@ -136,7 +136,7 @@ struct ClusterReport {
                 + "\(Wording.count(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"
         }
         // With three zones, none has a majority of the copies. With three copies for each, two serve on their own.
-        let needed: Int = replicas >= 2 * SiteSurvey.replicasPerSite ? 2 : min(replicas, 3)
+        let needed: Int = replicas >= 2 * Site.leastOwners ? 2 : min(replicas, 3)
         let zones: Set<String> = Set(placed.map(\.effectiveZone))
         guard zones != [""], zones.count < needed else { return nil }
         return

@@ -76,7 +76,11 @@ struct NodeCondition {
             return "the disk of this node hangs, or is far slower than those of the other members: "
                 + "check it and the system log"
         }
-        return cluster.view.sick.memberCutOff(from: cluster.own).map {
+        // After a cut, the links between sites return one by one, and a site must not lose its members meanwhile.
+        let farEnd: NodeID? = cluster.view.sick.memberCutOff(from: cluster.own) { member in
+            sites.names.isEmpty || cluster.membership[member]?.effectiveZone == cluster.ownRecord?.effectiveZone
+        }
+        return farEnd.map {
             "the link between this node and \(cluster.names(of: [$0]).joined()) is broken: check the network"
         }
     }

@@ -1,3 +1,4 @@
+import Coordinator
 import Ring
 import StateMachines
 import WireFormat
@@ -6,9 +7,6 @@ import WireFormat
 ///
 /// Two or more zones are sites if there are three replicas for each, or if this node uses local quorums by default.
 struct SiteSurvey {
-    /// The owners in a site with which its local quorums outlast one member.
-    static let replicasPerSite: Int = 3
-
     private let view: ClusterView
     /// The members of the ring, without those that wait for an operator.
     private let members: [Member]
@@ -21,7 +19,7 @@ struct SiteSurvey {
         view = cluster.view
         members = view.ring.members.filter { $0.effectiveState != .waiting }
         zones = Set(members.map(\.effectiveZone)).subtracting([""]).sorted()
-        let hasReplicas: Bool = view.ring.configuration.replicas >= Self.replicasPerSite * zones.count
+        let hasReplicas: Bool = view.ring.configuration.replicas >= Site.leastOwners * zones.count
         names = zones.count > 1 && (hasReplicas || cluster.configuration.usesLocalQuorums) ? zones : []
     }
 
@@ -58,12 +56,12 @@ struct SiteSurvey {
 
     /// The note for a cluster with local quorums in which one member's failure leaves a zone without them.
     var frailty: String? {
-        let (ring, least): (HashRing, Int) = (view.ring, Self.replicasPerSite)
+        let (ring, least): (HashRing, Int) = (view.ring, Site.leastOwners)
         let frail: [String] = zones.filter { zone in
-            let isInZone: [Bool] = mask(of: zone)
+            let site: Site = Site(zone: zone, in: ring)
             return ring.partitions.contains { partition in
                 let replicas = ring.replicas(of: partition)
-                return (0..<replicas.ownerCount).count { isInZone[Int(replicas[$0])] } < least
+                return replicas.prefix(replicas.ownerCount).count(where: site.contains) < least
             }
         }
         guard zones.count > 1, !frail.isEmpty else { return nil }
@@ -80,21 +78,16 @@ struct SiteSurvey {
 
     func members(of zone: String) -> [NodeID] { members.filter { $0.effectiveZone == zone }.map(\.id) }
 
-    /// Returns for each member's index whether it is in a zone.
-    private func mask(of zone: String) -> [Bool] { view.ring.members.map { $0.effectiveZone == zone } }
-
     private func hasLocalQuorum(in zone: String) -> Bool {
-        let isInZone: [Bool] = mask(of: zone)
+        let site: Site = Site(zone: zone, in: view.ring)
         return view.ring.partitions.allSatisfy { partition in
-            let replicas = view.ring.replicas(of: partition)
-            // Each is the number of those that can be reached, less the number of the others.
-            var (owners, holders, hasOwner): (Int, Int, Bool) = (0, 0, false)
-            for position in replicas.indices where isInZone[Int(replicas[position])] {
-                let vote: Int = view.isReachable(replicas[position]) ? 1 : -1
-                if position < replicas.ownerCount { (owners, hasOwner) = (owners + vote, true) }
-                if replicas.holds(at: position) { holders += vote }
+            let replicas: ReplicaSet = view.ring.replicas(of: partition)
+            let reached: PositionSet = replicas.indices.reduce(into: []) {
+                if view.isReachable(replicas[$1]) { $0.insert($1) }
             }
-            return hasOwner ? owners > 0 && holders > 0 : view.hasMajority(of: partition) { view.isReachable($0) }
+            let map = ReplicaMap(
+                of: replicas, without: PositionSet(bits: site.outsiders(among: replicas)), reachable: reached)
+            return [map.owners, map.holders].allSatisfy { 2 * ($0 & reached).count > $0.count }
         }
     }
 }
