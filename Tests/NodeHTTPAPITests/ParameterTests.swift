@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import KeyQueries
 import StateMachines
 import Testing
 
@@ -141,6 +142,36 @@ struct ParameterTests {
                 "PUT", "/v1/kv/a", ["Content-Type": String(repeating: "t", count: 256)], body: "x")
             #expect(long.status == 400)
             #expect(try long.problem().limit == 255)
+        }
+    }
+
+    @Test func `r and w can be local for keys, batches and listings`() async throws {
+        try await TestServer.run { server in
+            for method in ["GET", "PUT", "DELETE"] {
+                _ = try await server.ask(method, "/v1/kv/a?r=local&w=local", body: method == "PUT" ? "x" : "")
+            }
+            _ = try await server.ask(
+                "POST", "/v1/kv:batch", ["Content-Type": "application/json"],
+                body: #"[{"op": "delete", "key": "a", "r": "local", "w": "local"}]"#)
+            #expect(server.node.withState { $0.requests.map(\.options) } == [.local, .local, .local, .local])
+            _ = try await server.ask("GET", "/v1/keys?r=local")
+            #expect(server.node.withState { $0.listRequests.map(\.options.readsLocally) } == [true])
+            _ = try await server.ask("GET", "/v1/keys?order=key&r=local")
+            guard case .range(let range)? = server.node.queries.last else {
+                Issue.record("no ordered listing arrived")
+                return
+            }
+            #expect(range.options.readsLocally)
+        }
+    }
+
+    @Test(arguments: [("pr", "r"), ("pw", "w"), ("dw", "w")])
+    func `the other quorums cannot be local, and the error names the one that can`(name: String, other: String)
+        async throws
+    {
+        try await TestServer.run { server in
+            let response = try await server.ask("GET", "/v1/kv/a?\(name)=local")
+            #expect(response.status == 400 && response.text.contains("cannot be local: give \(other)=local"))
         }
     }
 }
