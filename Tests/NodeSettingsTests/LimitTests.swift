@@ -73,8 +73,11 @@ import Testing
         Limit("archive-keep", accepted: ["1s", "3650d"], rejected: ["0s", "3651d", "7"]),
         Limit("archive-key-file", accepted: ["k"], rejected: ["", "a\n"]),
         Limit(
-            "read", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),
-        Limit("write", accepted: ["1", "16", "quorum", "all", "one"], rejected: ["0", "17", "-1", "majority", ""]),
+            "read", accepted: ["1", "16", "quorum", "local", "all", "one"],
+            rejected: ["0", "17", "01", "+1", "two", "", "ONE"]),
+        Limit(
+            "write", accepted: ["1", "16", "quorum", "local", "all", "one"],
+            rejected: ["0", "17", "-1", "majority", ""]),
         Limit("hedging", accepted: ["on", "off"], rejected: words + ["true", "yes"]),
         Limit(
             "timeout", accepted: ["1ms", "60s", "1m", "60000ms"],
@@ -278,6 +281,13 @@ import Testing
         #expect(refusal(file: "replicas: 1\nread: 2")?.hasPrefix("node.yaml:2: read: 2 is more") == true)
         #expect(try load(["write": ["4"]]).server.write == .count(4))
         #expect(try load(["write": ["all"], "replicas": ["1"]]).server.write == .all)
+    }
+
+    @Test func `reads and writes are local each by its own setting`() throws {
+        let reading = try load(["read": ["local"], "write": ["all"]]).server
+        #expect(reading.readsLocally && !reading.writesLocally && reading.write == .all)
+        let writing = try load(["write": ["local"]]).server
+        #expect(!writing.readsLocally && writing.writesLocally)
     }
 
     @Test func `there are at most 64 seeds`() throws {

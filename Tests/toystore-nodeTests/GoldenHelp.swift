@@ -120,10 +120,10 @@ let goldenHelp = """
                               none)
 
     REQUESTS:
-      --read <number|quorum|all|one>
-                              R: how many replicas answer a read, unless the request sets it. (default:
-                              quorum)
-      --write <number|quorum|all|one>
+      --read <number|quorum|local|all|one>
+                              R: how many replicas answer a read, unless the request sets it; local is a
+                              majority of those in this node's zone. (default: quorum)
+      --write <number|quorum|local|all|one>
                               W: how many replicas store a write before it is acknowledged, unless the
                               request sets it. (default: quorum)
       --hedging <on|off>      Whether a read first asks only as many replicas as it needs, and more if

@@ -74,6 +74,7 @@ import WireFormat
                         durableWrite: .count(1),
                         sloppy: false, timeout: 1000))),
             "01 5f 10 20 21 22 01 e807", Self.keyBytes)
+        try expect(Request.get(GetRequest(key: Self.key, options: .local)), "01 23 23 23", Self.keyBytes)
         let value = Sibling.Content.value(ByteBuffer(string: "v"), contentType: "t")
         try expect(Request.put(PutRequest(key: Self.key, content: value)), "02 20", Self.keyBytes, "01 01 74 01 76")
         try expect(Request.put(PutRequest(key: Self.key, content: .tombstone)), "02 20", Self.keyBytes, "00")

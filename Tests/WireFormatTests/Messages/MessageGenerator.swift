@@ -236,9 +236,11 @@ extension MessageGenerator {
     }
 
     private mutating func options() -> RequestOptions {
-        RequestOptions(
+        var options = RequestOptions(
             read: size(), write: size(), primaryRead: size(), primaryWrite: size(), durableWrite: size(),
             sloppy: coin(), timeout: coin() ? nil : Int64(count()))
+        (options.readsLocally, options.writesLocally) = (random.chance(1, in: 5), random.chance(1, in: 5))
+        return options
     }
 
     private mutating func size() -> QuorumSize? {

@@ -38,9 +38,16 @@ import WireFormat
     }
 
     @Test func `an invalid number of replicas is rejected, not changed into another`() {
-        for count: UInt8 in [0, 17, 32, 33, 34, 255] {
+        for count: UInt8 in [0, 17, 32, 33, 34, 35, 255] {
             let options = RequestOptions(read: .count(count))
             expect(Request.get(GetRequest(key: Golden.key, options: options)), .invalid("number of replicas"))
+        }
+    }
+
+    @Test(arguments: [4, 8, 16] as [UInt8])
+    func `PR, PW and DW cannot be local`(bit: UInt8) {
+        #expect(throws: DecodingFailure.invalid("number of replicas")) {
+            try Request.decoded(ByteBuffer(bytes: [1, bit, 35, 1, 107]))
         }
     }
 
