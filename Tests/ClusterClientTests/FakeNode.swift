@@ -55,10 +55,11 @@ final class FakeNode: Sendable {
 
     static func start(
         port: Int = 0, cluster: String = "toys", id: NodeID = NodeID(high: 7, low: 7),
+        features: ProtocolFeatures = .extensions,
         answer: @escaping @Sendable (FrameKind, ByteBuffer) -> Answer
     ) async throws -> FakeNode {
         let shared = Shared(answer: answer)
-        let hello = try Hello(role: .peer, nodeID: id, clusterName: cluster)
+        let hello = try Hello(role: .peer, nodeID: id, clusterName: cluster, features: features)
         let listener = try await RPCListener.bind(
             to: Endpoint(host: "127.0.0.1", port: port),
             acceptor: RPCAcceptor(hello: hello) { connection in

@@ -3,6 +3,7 @@ import Coordinator
 public import CoreMetrics
 public import RPC
 import StateMachines
+import WireFormat
 
 /// The limits, timeouts and retries of a ``ToystoreClient``.
 public struct ClientConfiguration: Sendable {
@@ -27,6 +28,12 @@ public struct ClientConfiguration: Sendable {
     /// Whether a client that runs connects to the addresses that the members advertise. If not, it only talks to the
     /// nodes that it was given.
     public var routesToOwners = true
+    /// The zone of this client, as the nodes' `--zone` names it, or `nil` to treat all members alike. A client that
+    /// runs and ``routesToOwners`` sends its requests to the members of this zone while one of them answers.
+    public var zone: String?
+    /// Whether a request that leaves R or W to a node with `--read local` or `--write local` asks for the usual
+    /// majority. It is for tools that need all sites.
+    package var overridesLocalDefaults: Bool = false
     /// How often a client that runs asks whether the membership has changed: every second.
     public var refreshInterval: Duration = .seconds(1)
     /// The time after which a node that has requests and answers nothing counts as silent, and is avoided: 100 ms. It
@@ -50,6 +57,12 @@ public struct ClientConfiguration: Sendable {
 
     /// Creates a configuration with the defaults.
     public init() {}
+
+    /// The features that the client announces.
+    var features: ProtocolFeatures {
+        let always: ProtocolFeatures = [.extensions, .farewell, .localQuorums]
+        return overridesLocalDefaults ? always.union([.readsLocally, .writesLocally]) : always
+    }
 
     /// Throws `invalid` if a value is out of its range.
     func check() throws(ClientFailure) {

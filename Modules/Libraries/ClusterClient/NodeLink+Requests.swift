@@ -15,10 +15,11 @@ extension NodeLink {
             case .failure(.closed): throw unreachable(.closedHere)
             case .failure(.notConnected(let reason)): throw unreachable(reason)
             }
+            guard !question.isLocal || opened.features.contains(.localQuorums) else { throw .lacksLocalQuorums }
             // If the connection was open before, the node may only have restarted.
             let mayReconnect = opened.isReused && isFirst
             isFirst = false
-            switch try await call(question, over: opened.connection) {
+            switch try await call(question, over: opened) {
             case .success(let frame): return frame
             case .failure(.notConnected(let reason)):
                 discard(opened.connection)
@@ -40,12 +41,12 @@ extension NodeLink {
 
     /// Waits until the connection has room for the request, and sends it. Throws if that wait fails.
     private func call(
-        _ question: Question, over connection: RPCClientConnection
+        _ question: Question, over opened: OpenConnection
     ) async throws(ClientFailure) -> Result<Frame, RPCFailure> {
-        let trace = await question.trace?.ifReadable(over: connection)
+        let trace = await question.trace?.ifReadable(over: opened.connection)
         func encoded() -> ByteBuffer {
             var payload = ByteBuffer()
-            question.encode(question.timeLeft, &payload)
+            question.encode(AttemptTerms(timeLeft: question.timeLeft, features: opened.features), &payload)
             trace?.encodeField(into: &payload)
             return payload
         }
@@ -65,7 +66,7 @@ extension NodeLink {
         defer { turnstile.leave(byteCount: byteCount) }
         do throws(RPCFailure) {
             let timeout = question.timeLeft + configuration.answerGrace
-            return .success(try await connection.call(question.kind, payload: payload, timeout: timeout))
+            return .success(try await opened.connection.call(question.kind, payload: payload, timeout: timeout))
         } catch {
             return .failure(error)
         }

@@ -11,6 +11,8 @@ package final class NodeLink: Sendable {
         package let connection: RPCClientConnection
         /// Whether it was open already. If so, it may have ended without this end having noticed.
         package let isReused: Bool
+        /// The features that both ends support.
+        let features: ProtocolFeatures
     }
 
     /// Why there is no connection.
@@ -32,6 +34,8 @@ package final class NodeLink: Sendable {
 
     private struct State {
         var phase = Phase.idle
+        /// The features of the open connection.
+        var features: ProtocolFeatures = []
         var waiters: [UInt64: Waiter] = [:]
         var nextWaiter: UInt64 = 0
     }
@@ -66,7 +70,8 @@ package final class NodeLink: Sendable {
         let (id, ready) = state.withLock { state -> (UInt64, Result<OpenConnection, Failure>?) in
             state.nextWaiter += 1
             return switch state.phase {
-            case .open(let connection): (0, .success(OpenConnection(connection: connection, isReused: true)))
+            case .open(let connection):
+                (0, .success(OpenConnection(connection: connection, isReused: true, features: state.features)))
             case .closed: (0, .failure(.closed))
             case .idle, .connecting: (state.nextWaiter, nil)
             }
@@ -120,7 +125,7 @@ package final class NodeLink: Sendable {
         let ready = state.withLock { state -> Result<OpenConnection, Failure>? in
             switch state.phase {
             case .open(let connection):
-                return .success(OpenConnection(connection: connection, isReused: true))
+                return .success(OpenConnection(connection: connection, isReused: true, features: state.features))
             case .closed:
                 return .failure(.closed)
             case .idle:
@@ -154,8 +159,11 @@ package final class NodeLink: Sendable {
         } catch {
             result = .failure(.notConnected(.transport(error.description)))
         }
+        // A connection that has ended already fails each request for that reason, and not for a missing feature.
+        let features: ProtocolFeatures = (try? await result.get().remote())?.features ?? .localQuorums
         let (waiters, isClosed) = state.withLock { state -> ([UInt64: Waiter], Bool) in
             if case .closed = state.phase { return ([:], true) }
+            state.features = features
             state.phase =
                 switch result {
                 case .success(let connection): .open(connection)
@@ -168,7 +176,7 @@ package final class NodeLink: Sendable {
             await connection.close()
         }
         for waiter in waiters.values {
-            waiter.resume(returning: result.map { OpenConnection(connection: $0, isReused: false) })
+            waiter.resume(returning: result.map { OpenConnection(connection: $0, isReused: false, features: features) })
         }
     }
 }

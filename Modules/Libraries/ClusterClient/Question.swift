@@ -9,8 +9,10 @@ struct Question: Sendable {
     let deadline: Instant
     /// The trace context, which is appended to the request.
     var trace: TraceCarrier?
-    /// Writes the request, with the time that is left for it.
-    let encode: @Sendable (Duration, inout ByteBuffer) -> Void
+    /// Whether the request names a local quorum, which a node of release 0.7 cannot decode.
+    var isLocal: Bool = false
+    /// Writes the request for one attempt.
+    let encode: @Sendable (AttemptTerms, inout ByteBuffer) -> Void
 
     /// Whether the node may hold the request until something changes.
     var isLongPoll: Bool { if case .feed = target { true } else { false } }

@@ -14,14 +14,19 @@ extension ToystoreClient {
 
     /// Sends a request to one node after another, as far as that is allowed, and returns the first response.
     func ask(_ question: Question) async throws(ClientFailure) -> Answer {
-        let (route, delay) = state.withLock { state -> ([Destination], Duration?) in
+        let (route, nearCount, delay) = state.withLock { state -> ([Destination], Int, Duration?) in
             state.budget.deposit()
-            return (state.router.route(to: question.target, at: .now), hedgeDelay(of: question, in: state))
+            let now: Instant = .now
+            let route: [Destination] = state.router.route(to: question.target, at: now)
+            return (route, state.router.nearCount(of: route, at: now), hedgeDelay(of: question, in: state))
         }
         if case .replicas = question.target, route.first?.member == nil { metrics?.countUnroutedRequest() }
-        var attempts = Attempts(route: route, repetition: question.repetition)
+        var attempts = Attempts(route: route, nearCount: nearCount, repetition: question.repetition)
         if let delay, route.count > 1 {
-            return try await race(attempts, of: question, hedgingAfter: delay).get()
+            switch await race(attempts, of: question, hedgingAfter: delay) {
+            case .success(let answer): return answer
+            case .failure(let failure): throw await explained(failure, of: question)
+            }
         }
         var next = question.timeLeft > .zero ? attempts.next() : nil
         while let attempt = next {
@@ -30,7 +35,7 @@ extension ToystoreClient {
             case .failure(let failure): next = retry(question, after: failure, at: attempt.node, &attempts)
             }
         }
-        throw attempts.failure
+        throw await explained(attempts.failure, of: question)
     }
 
     /// Returns the time after which a request may be hedged, or `nil` if it never is. Without ``run()``, no probe shows

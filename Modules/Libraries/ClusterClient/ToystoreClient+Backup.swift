@@ -46,9 +46,9 @@ extension ToystoreClient {
     package func copy(_ request: ByteBuffer, timeout: Duration) async throws(ClientFailure) -> ByteBuffer {
         let question: Question = Question(
             kind: .group, target: .givenNodes, repetition: .never, deadline: deadline(after: timeout)
-        ) { left, payload in
+        ) { terms, payload in
             // The node gives up first, so that its reason arrives.
-            payload.writeVarint(UInt64(max(left / .milliseconds(1) * 0.9, 1)))
+            payload.writeVarint(UInt64(max(terms.timeLeft / .milliseconds(1) * 0.9, 1)))
             payload.writeImmutableBuffer(request)
         }
         return try await ask(question).payload

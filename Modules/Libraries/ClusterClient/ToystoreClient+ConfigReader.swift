@@ -24,7 +24,7 @@ extension ClientConfiguration {
     /// Reads the settings that swift-configuration has, and takes the defaults for the others. It needs the
     /// package's trait `ConfigReader`.
     ///
-    /// The keys are `clusterName`, `credential`, `tlsCAFile`, `requestLimit`, `waitingLimit`, `routesToOwners`,
+    /// The keys are `clusterName`, `zone`, `credential`, `tlsCAFile`, `requestLimit`, `waitingLimit`, `routesToOwners`,
     /// `hedgesReads`, `writeRetries`, `readsBeforePlainWrites`, `timeoutMilliseconds`, `refreshIntervalMilliseconds`
     /// and `silenceLimitMilliseconds`. Throws `invalid` if `writeRetries` is not the name of a ``WriteRetries``, or if
     /// the file cannot be used (``ClientTLS/trusting(file:)``).
@@ -32,6 +32,7 @@ extension ClientConfiguration {
         func duration(_ key: ConfigKey) -> Duration? { reader.int(forKey: key).map { .milliseconds($0) } }
         self.init()
         clusterName = reader.string(forKey: "clusterName", default: clusterName)
+        zone = reader.string(forKey: "zone")
         credential = ByteBuffer(string: reader.string(forKey: "credential", isSecret: true, default: ""))
         tls = try reader.string(forKey: "tlsCAFile").map(ClientTLS.trusting(file:))
         requestLimit = reader.int(forKey: "requestLimit", default: requestLimit)

@@ -7,7 +7,9 @@ extension ToystoreClient: KeyValueStore {
     /// Performs a read. If its node fails or is slow, the read is sent to another one.
     public func perform(_ request: GetRequest) async throws(ClientFailure) -> ReadResult {
         try request.check()
-        let answer = try await send(.get(request), as: .get, repetition: .harmless, by: deadline(of: request.options))
+        let answer = try await send(
+            .get(request), as: .get, repetition: .harmless, isLocal: request.options.namesLocalQuorum,
+            by: deadline(of: request.options))
         // The node has removed expired values already. This host's clock may differ, so it is not consulted.
         switch answer.response {
         case .found(let object): return ReadResult(object, key: request.key, wall: 0)
@@ -27,7 +29,8 @@ extension ToystoreClient: KeyValueStore {
         }
         let answer = try await send(
             KeyRequest(.put(request)), as: request.content == .tombstone ? .delete : .put,
-            repetition: Repetition(of: request, policy: configuration.writeRetries), by: deadline)
+            repetition: Repetition(of: request, policy: configuration.writeRetries),
+            isLocal: request.options.namesLocalQuorum, by: deadline)
         guard case .written(let dot, _) = answer.response else { throw answer.malformed(.invalid("answer to a write")) }
         return WriteResult(dot, of: request)
     }
@@ -84,9 +87,10 @@ extension ToystoreClient: KeyValueStore {
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {
         try request.check()
         let answer = try await ask(
-            Question(kind: .query, deadline: deadline(of: request.options)) { left, payload in
+            Question(kind: .query, deadline: deadline(of: request.options), isLocal: request.options.namesLocalQuorum) {
+                terms, payload in
                 var request = request
-                request.options.timeout = left.nanoseconds
+                terms.apply(to: &request.options)
                 ClusterRequest.list(request).encode(into: &payload)
             })
         let page = try answer.page
@@ -102,13 +106,14 @@ extension ToystoreClient: KeyValueStore {
     /// Reads the context for a plain write, in at most half of its time. If the read fails, the write stays plain, so
     /// that a key that cannot be read can still be written.
     private func currentContext(for write: PutRequest, by deadline: Instant) async -> WriteContext {
-        let options = RequestOptions(
-            read: write.options.read, sloppy: write.options.sloppy, timeout: Instant.now.duration(to: deadline) / 2)
+        var options: RequestOptions = RequestOptions(readBefore: write.options)
+        options.timeout = Instant.now.nanoseconds(to: deadline) / 2
         return (try? await perform(GetRequest(key: write.key, options: options)).seen) ?? .everythingHere
     }
 
     private func send(
-        _ request: KeyRequest, as operation: ClientMetrics.Operation, repetition: Repetition, by deadline: Instant
+        _ request: KeyRequest, as operation: ClientMetrics.Operation, repetition: Repetition, isLocal: Bool = false,
+        by deadline: Instant
     ) async throws(ClientFailure) -> Answer {
         let start = Instant.now
         var isSuccess = false
@@ -117,8 +122,8 @@ extension ToystoreClient: KeyValueStore {
             try await ask(
                 Question(
                     kind: .request, target: .replicas(of: request.key), repetition: repetition, deadline: deadline,
-                    trace: trace
-                ) { left, payload in request.with(timeout: left.nanoseconds).encode(into: &payload) })
+                    trace: trace, isLocal: isLocal
+                ) { terms, payload in terms.applied(to: request).encode(into: &payload) })
         }
         isSuccess = true
         return answer

@@ -57,7 +57,7 @@ public final class ToystoreClient: Sendable {
         do throws(DecodingFailure) {
             var dialer = PeerDialer(
                 as: try Hello(
-                    role: .client, clusterName: configuration.clusterName, features: [.extensions, .farewell],
+                    role: .client, clusterName: configuration.clusterName, features: configuration.features,
                     credential: configuration.credential),
                 configuration: configuration.connection, observer: { $0.log(to: logger) })
             dialer.encryption = configuration.tls?.encryption
@@ -73,7 +73,7 @@ public final class ToystoreClient: Sendable {
         state = Mutex(
             State(
                 router: Router(
-                    given: nodes, silenceLimit: configuration.silenceLimit,
+                    given: nodes, zone: configuration.zone, silenceLimit: configuration.silenceLimit,
                     refreshInterval: configuration.refreshInterval),
                 budget: configuration.retryBudget,
                 hedgeDelay: HedgeDelay(within: Self.leastHedgeDelay...longestHedgeDelay)))

@@ -35,6 +35,12 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let farewell: ProtocolFeatures = ProtocolFeatures(rawValue: 32)
     /// This end is a node with the capability `groups`, before any record of the node is known.
     package static let groups: ProtocolFeatures = ProtocolFeatures(rawValue: 64)
+    /// This end knows the encoding of a local quorum.
+    package static let localQuorums: ProtocolFeatures = ProtocolFeatures(rawValue: 256)
+    /// The node has `--read local`. A client that announces it learns so from the common features.
+    package static let readsLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 512)
+    /// The node has `--write local`.
+    package static let writesLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 1024)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

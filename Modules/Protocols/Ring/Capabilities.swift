@@ -149,7 +149,12 @@ extension Capabilities {
     /// Returns why a feature that needs these capabilities at some members is refused, in a sentence that names those
     /// to upgrade; `nil` if all of them have the capabilities. Members that have left or were removed do not count.
     package func refusal(by members: some Sequence<Member>) -> String? {
-        let names = members.filter { $0.effectiveState.isInRing && !$0.supports(self) }.map(\.name).sorted()
+        Self.refusal(naming: members.filter { $0.effectiveState.isInRing && !$0.supports(self) }.map(\.name))
+    }
+
+    /// Returns the same sentence for the members with these names.
+    package static func refusal(naming members: [String]) -> String? {
+        let names: [String] = members.sorted()
         guard !names.isEmpty else { return nil }
         return names.count == 1
             ? "\(names[0]) runs a release that does not support this: upgrade it first"

@@ -27,7 +27,7 @@ enum ConfigReaderChecks {
                 "CLUSTER_NAME": "shop", "CREDENTIAL": "secret", "REQUEST_LIMIT": "1", "WAITING_LIMIT": "2",
                 "ROUTES_TO_OWNERS": "false", "HEDGES_READS": "false", "WRITE_RETRIES": "after-failure",
                 "READS_BEFORE_PLAIN_WRITES": "true", "TIMEOUT_MILLISECONDS": "3",
-                "REFRESH_INTERVAL_MILLISECONDS": "4", "SILENCE_LIMIT_MILLISECONDS": "5",
+                "REFRESH_INTERVAL_MILLISECONDS": "4", "SILENCE_LIMIT_MILLISECONDS": "5", "ZONE": "east",
             ]))
         var expected = ClientConfiguration()
         (expected.clusterName, expected.credential) = ("shop", ByteBuffer(string: "secret"))
@@ -35,7 +35,7 @@ enum ConfigReaderChecks {
         (expected.routesToOwners, expected.hedgesReads) = (false, false)
         (expected.writeRetries, expected.readsBeforePlainWrites) = (.afterFailure, true)
         (expected.timeout, expected.refreshInterval) = (.milliseconds(3), .milliseconds(4))
-        expected.silenceLimit = .milliseconds(5)
+        (expected.silenceLimit, expected.zone) = (.milliseconds(5), "east")
         try expect("\(read)" == "\(expected)", "each key sets its property: \(read)")
     }
 

@@ -14,6 +14,9 @@ import StateMachines
 /// | waits for a silent node | goes to the next node meanwhile, if the request may be repeated then | no |
 ///
 /// A node that has failed does not have the load any more, so it costs the cluster nothing to replace it.
+///
+/// A request leaves the client's zone only if no node there answers it. Another site has other local quorums, which
+/// need not have the client's own writes.
 package struct Attempts: Sendable {
     /// An attempt to make.
     package struct Attempt: Equatable, Sendable {
@@ -29,6 +32,8 @@ package struct Attempts: Sendable {
 
     private let repetition: Repetition
     private var waiting: ArraySlice<Destination>
+    /// The number of nodes at the beginning of the route that are in the client's zone.
+    private let nearCount: Int
     private var paidCount = 0
     private var unreachable: [UnreachableNode] = []
     /// The failure that says the most, if there is another than an unreachable node.
@@ -36,7 +41,8 @@ package struct Attempts: Sendable {
     /// Whether the request has failed in a way that no further attempt can change.
     private var isSettled = false
 
-    package init(route: [Destination], repetition: Repetition) {
+    package init(route: [Destination], nearCount: Int = 0, repetition: Repetition) {
+        self.nearCount = nearCount
         waiting = route[...]
         self.repetition = repetition
     }
@@ -56,7 +62,8 @@ package struct Attempts: Sendable {
 
     /// Returns the attempt to make beside those in flight, which are slow.
     package mutating func hedge(isSilent: Bool, budget: inout RetryBudget) -> Attempt? {
-        guard canHedge, isSilent || (repetition == .harmless && pay(from: &budget)) else { return nil }
+        let leavesZone: Bool = nearCount > 0 && waiting.startIndex == nearCount
+        guard canHedge, isSilent || (repetition == .harmless && !leavesZone && pay(from: &budget)) else { return nil }
         return next()
     }
 
@@ -65,6 +72,7 @@ package struct Attempts: Sendable {
         _ node: Destination, with failure: ClientFailure, timeLeft: Duration, budget: inout RetryBudget
     ) -> Attempt? {
         record(failure)
+        if case .failed = failure, nearCount > 0, waiting.startIndex <= nearCount { waiting = waiting[..<nearCount] }
         if repetition == .never, failure.outcome == .unknown { isSettled = true }
         guard !isSettled, timeLeft > .zero else { return nil }
         switch failure {

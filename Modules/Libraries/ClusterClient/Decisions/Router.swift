@@ -24,6 +24,9 @@ package struct Router: Sendable {
     package let given: [Destination]
     /// The members, in the order of the table.
     package private(set) var members: [Destination] = []
+    private let zone: String?
+    /// The members in the client's zone, first those at the given addresses.
+    private var near: [Destination] = []
     private var table: RoutingTable?
     private var health: [Destination: NodeHealth] = [:]
     /// The nodes whose last page of a feed has failed, the latest failure last.
@@ -34,23 +37,55 @@ package struct Router: Sendable {
     /// The number of refreshes, by which the nodes take turns.
     private var turn = 0
 
-    package init(given endpoints: [Endpoint], silenceLimit: Duration, refreshInterval: Duration) {
+    package init(given endpoints: [Endpoint], zone: String? = nil, silenceLimit: Duration, refreshInterval: Duration) {
         var given: [Destination] = []
         for node in endpoints.map({ Destination($0) })
         where health.updateValue(NodeHealth(isPresumedUp: true), forKey: node) == nil {
             given.append(node)
         }
         self.given = given
+        self.zone = zone
         self.silenceLimit = silenceLimit.nanoseconds
         self.refreshInterval = refreshInterval.nanoseconds
     }
 
     // MARK: - Requests
 
-    /// Returns the nodes to try, in order: the responsive replicas, the responsive given nodes, other members in place
-    /// of replicas, and then those that will probably fail. The result is never empty.
+    /// Returns the nodes to try, in order. The responsive members of the client's zone come first, and of them the
+    /// replicas. The result is never empty.
     package func route(to target: Target, at now: Instant) -> [Destination] {
         if case .feed = target { return feedRoute(at: now) }
+        var route: [Destination] = routeAcrossZones(to: target, at: now)
+        if case .givenNodes = target { return route }
+        guard !near.isEmpty else { return route }
+        var first: [Destination] = []
+        first.reserveCapacity(route.count + Self.substituteLimit)
+        if case .replicas(let key) = target, let table {
+            for index in table.replicas(of: key) where isNear(members[Int(index)], at: now) {
+                first.append(members[Int(index)])
+            }
+        }
+        let limit: Int = first.count + Self.substituteLimit
+        for member in near where first.count < limit && !first.contains(member) && isNear(member, at: now) {
+            first.append(member)
+        }
+        route.removeAll { node in first.contains { $0.endpoint == node.endpoint } }
+        first += route
+        return first
+    }
+
+    /// Returns how many nodes at the beginning of a route are responsive members of the client's zone.
+    package func nearCount(of route: [Destination], at now: Instant) -> Int {
+        route.firstIndex { !isNear($0, at: now) } ?? route.count
+    }
+
+    private func isNear(_ node: Destination, at now: Instant) -> Bool {
+        near.contains(node) && condition(of: node, at: now) == .responsive
+    }
+
+    /// Returns the responsive replicas, the responsive given nodes, other members in place of replicas, and then those
+    /// that will probably fail.
+    private func routeAcrossZones(to target: Target, at now: Instant) -> [Destination] {
         var route: [Destination] = []
         route.reserveCapacity(Self.substituteLimit + given.count)
         var doubtful: [Destination] = []
@@ -78,7 +113,7 @@ package struct Router: Sendable {
     /// A node that is cut off from the others answers probes, so only the failures of feeds can lead away from it.
     private func feedRoute(at now: Instant) -> [Destination] {
         var seen: Set<Endpoint> = []
-        let nodes: [Destination] = (responsive(among: given + members, at: now) + given).filter {
+        let nodes: [Destination] = (responsive(among: near + given + members, at: now) + given).filter {
             seen.insert($0.endpoint).inserted
         }
         return nodes.filter { !feedFailures.contains($0.endpoint) }
@@ -159,6 +194,8 @@ package struct Router: Sendable {
         for member in former { health[member] = nil }
         for member in next where health[member] == nil { health[member] = NodeHealth(isPresumedUp: false) }
         (self.table, members) = (table, next)
+        near = zip(next, table.zones).filter { $1 == zone }.map(\.0)
+        _ = near.partition { member in !given.contains { $0.endpoint == member.endpoint } }
         feedFailures.removeAll { endpoint in !(given + next).contains { $0.endpoint == endpoint } }
         return former
     }

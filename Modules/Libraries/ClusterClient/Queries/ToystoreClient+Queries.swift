@@ -8,9 +8,10 @@ extension ToystoreClient {
     public func perform(_ request: RangeRequest) async throws(ClientFailure) -> RangePage {
         try KeyQuery.range(request).check()
         let answer: Answer = try await query(
-            Question(kind: .keys, deadline: deadline(of: request.options)) { left, payload in
+            Question(kind: .keys, deadline: deadline(of: request.options), isLocal: request.options.namesLocalQuorum) {
+                terms, payload in
                 var request: RangeRequest = request
-                request.options.timeout = left.nanoseconds
+                terms.apply(to: &request.options)
                 KeyQuery.range(request).encode(into: &payload)
             })
         guard case .range(let listed) = answer.queried else { throw answer.malformed(.invalid("answer to a listing")) }
@@ -28,9 +29,9 @@ extension ToystoreClient {
             let timeout: Duration = configuration.timeout
             answer = try await query(
                 Question(kind: .keys, target: .feed, deadline: deadline(after: timeout).advanced(by: request.wait)) {
-                    left, payload in
+                    terms, payload in
                     var request: ChangesRequest = request
-                    request.wait = min(request.wait, max(left - timeout, .zero))
+                    request.wait = min(request.wait, max(terms.timeLeft - timeout, .zero))
                     KeyQuery.changes(request).encode(into: &payload)
                 })
         } catch {

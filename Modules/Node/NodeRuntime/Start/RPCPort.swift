@@ -65,6 +65,9 @@ struct RPCPort {
     private static func makeHello(
         for node: NodeID, _ configuration: ServerConfiguration, features: ProtocolFeatures = []
     ) throws(StartFailure) -> Hello {
+        var features: ProtocolFeatures = features.union(.localQuorums)
+        if configuration.readsLocally { features.insert(.readsLocally) }
+        if configuration.writesLocally { features.insert(.writesLocally) }
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,

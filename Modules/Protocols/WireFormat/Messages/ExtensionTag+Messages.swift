@@ -79,4 +79,6 @@ extension ExtensionTag {
     static let replaced: ExtensionTag = ExtensionTag(rawValue: 38)
     /// In the answer of a replica that abstains, without content: its store has lost records of unknown keys.
     static let lacksRecords: ExtensionTag = ExtensionTag(rawValue: 39)
+    /// In a ``RoutingTable``: the zone of each member.
+    static let zones: ExtensionTag = ExtensionTag(rawValue: 48)
 }

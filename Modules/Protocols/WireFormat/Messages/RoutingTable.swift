@@ -21,6 +21,8 @@ public struct RoutingTable: Hashable, Sendable {
     public let epoch: RingEpoch
     /// The members that are in the ring.
     public let nodes: [Node]
+    /// The zone of each of the ``nodes``. It is empty if none has a zone, or if the table is from release 0.7.
+    package let zones: [String]
     private let configuration: RingConfiguration
     private let replicas: [[MemberIndex]]
 
@@ -28,6 +30,7 @@ public struct RoutingTable: Hashable, Sendable {
     public init(_ ring: HashRing) {
         epoch = ring.epoch
         nodes = ring.members.map { Node(id: $0.id, endpoint: $0.endpoint) }
+        zones = ring.members.allSatisfy(\.effectiveZone.isEmpty) ? [] : ring.members.map(\.effectiveZone)
         configuration = ring.configuration
         replicas = ring.partitions.map { partition in
             let replicas = ring.replicas(of: partition)
@@ -56,6 +59,10 @@ public struct RoutingTable: Hashable, Sendable {
             buffer.writeVarint(UInt64(members.count))
             for member in members { buffer.writeVarint(UInt64(member)) }
         }
+        guard !zones.isEmpty else { return }
+        buffer.writeExtension(.zones) { field in
+            for zone in zones { field.writePrefixed(zone) }
+        }
     }
 
     /// Decodes a table that fills the buffer.
@@ -79,7 +86,12 @@ public struct RoutingTable: Hashable, Sendable {
             }
             replicas.append(members)
         }
-        try buffer.decodeExtensions("routing table")
+        var zones: [String] = []
+        try buffer.decodeExtensions("routing table") { (tag, field) throws(DecodingFailure) in
+            guard tag == .zones else { return }
+            for _ in nodes { zones.append(try field.decodePrefixedString(limit: Member.nameByteLimit, "zone")) }
+        }
+        self.zones = zones
         self.nodes = nodes
         self.replicas = replicas
     }
