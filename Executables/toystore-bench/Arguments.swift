@@ -27,7 +27,7 @@ struct TimeArgument: Equatable, CustomStringConvertible {
 // These protocols and types belong to modules of this package, so nobody else can add the same conformances.
 extension OperationMix: ExpressibleByArgument {}
 extension LoadPlan.Write: ExpressibleByArgument {}
-extension QuorumSize: ExpressibleByArgument {}
+extension QuorumLevel: ExpressibleByArgument {}
 extension ServerConfiguration.Engine: ExpressibleByArgument {}
 extension Durability: ExpressibleByArgument {}
 // `HOST:PORT`, or a host whose port is 7400; an IPv6 address with a port stands in brackets.

@@ -62,7 +62,7 @@ struct LoadCommand: AsyncParsableCommand {
         plan.keys = load.keys ?? 100_000
         plan.writingLimit = load.keys == nil ? .seconds(15) : nil
         plan.valueByteCount = load.valueSize
-        plan.options = Coordinator.RequestOptions(read: load.r, write: load.w)
+        plan.options = Coordinator.RequestOptions(readLevel: load.r, writeLevel: load.w)
         plan.warmup = load.warmup.duration
         plan.duration = load.duration.duration
         plan.seed = load.seed
@@ -106,6 +106,7 @@ struct LoadCommand: AsyncParsableCommand {
                 secretFile: secretFile, tokenFile: tokenFile, authorityFile: authorityFile,
                 environment: ProcessInfo.processInfo.environment)
             (plan.encryption, plan.token) = (login.tls?.encryption, login.token)
+            if plan.options.namesLocalQuorum { try await checkLocalQuorums(at: plan.targets, as: login) }
         }
         let run = try await LoadRun.open(plan, logger: logger)
         let interruption = given ?? Interruption()
@@ -140,6 +141,17 @@ struct LoadCommand: AsyncParsableCommand {
             isOwnCluster: cluster != nil, unwrittenKeys: unwritten, omittedKeys: omitted)
         return (report, result.tally)
     }
+
+    /// Throws if a member has to be upgraded first. The load would only count its refusals.
+    private func checkLocalQuorums(at targets: [Endpoint], as login: ClientLogin) async throws {
+        var configuration: ClientConfiguration = ClientConfiguration()
+        (configuration.tls, configuration.credential) = (login.tls, login.token)
+        let client: ToystoreClient = try ToystoreClient(nodes: targets, configuration: configuration)
+        // If no target answers, the load reports that.
+        let refusal: String? = try? await client.refusalOfLocalQuorums()
+        await client.close()
+        if let refusal { throw LoadReport.Flaw(description: refusal) }
+    }
 }
 
 /// The load to generate.
@@ -159,10 +171,11 @@ struct LoadOptions: ParsableArguments {
     var keys: Int?
     @Option(
         help: ArgumentHelp(
-            "Replicas that must answer a get: a number, quorum, all or one. (default: the node's)", valueName: "r"))
-    var r: QuorumSize?
+            "Replicas that must answer a get: a number, quorum, local, all or one. (default: the node's)",
+            valueName: "r"))
+    var r: QuorumLevel?
     @Option(help: ArgumentHelp("Replicas that must acknowledge a put. (default: the node's)", valueName: "w")) var w:
-        QuorumSize?
+        QuorumLevel?
     @Option(help: "Event loops of the load generator.") var threads = 1
     @Option(help: "Seed for the random choice of keys and operations.") var seed: UInt64 = 1
     @Flag(help: "Do not write every key once before measuring gets.") var noPreload = false

@@ -41,7 +41,7 @@ struct Get: Verb {
 
     func run(on console: Console) async throws(CommandFailure) {
         let key = try keyOptions.decoded()
-        let read = try await cluster.withClient(on: console, to: "read \(key.quoted)") {
+        let read = try await cluster.withClient(on: console, to: "read \(key.quoted)", acceptsLocalDefaults: true) {
             (client) async throws(ClientFailure) in
             try await client.get(key.bytes, options: replicas.options)
         }

@@ -30,7 +30,8 @@ struct KeyWrite {
         let purpose = "\(value == nil ? "delete" : "write") \(key.quoted)"
         do throws(CommandFailure) {
             return try await cluster.withClient(
-                on: console, to: purpose, writes: true, verdict: { conditions.atomic ? $0.atomicVerdict : $0.verdict }
+                on: console, to: purpose, writes: true, acceptsLocalDefaults: true,
+                verdict: { conditions.atomic ? $0.atomicVerdict : $0.verdict }
             ) { (client) async throws(ClientFailure) in
                 let put: PutRequest = PutRequest(
                     key: key.bytes, content: value.map { .value($0, contentType: contentType) } ?? .tombstone,

@@ -8,9 +8,9 @@ import StateMachines
 /// How many replicas must answer a read.
 struct ReadOptions: ParsableArguments {
     @Option(
-        name: .customLong("r"), help: ArgumentHelp("Replicas that must answer.", valueName: "replicas"),
-        transform: Parse.quorum)
-    var read: QuorumSize?
+        name: .customLong("r"), help: ArgumentHelp("Replicas that must answer, or local.", valueName: "replicas"),
+        transform: Parse.level)
+    var read: QuorumLevel?
 
     @Option(
         name: .customLong("pr"), help: ArgumentHelp("How many of them must be owners.", valueName: "replicas"),
@@ -20,15 +20,19 @@ struct ReadOptions: ParsableArguments {
     @Flag(help: "Do not use fallbacks for unreachable owners.")
     var strict = false
 
-    var options: RequestOptions { RequestOptions(read: read, primaryRead: primaryRead, sloppy: !strict) }
+    var options: RequestOptions {
+        var options: RequestOptions = RequestOptions(primaryRead: primaryRead, sloppy: !strict)
+        options.readLevel = read
+        return options
+    }
 }
 
 /// How many replicas must acknowledge a write, and what the write replaces.
 struct WriteOptions: ParsableArguments {
     @Option(
-        name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge.", valueName: "replicas"),
-        transform: Parse.quorum)
-    var write: QuorumSize?
+        name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge, or local.", valueName: "replicas"),
+        transform: Parse.level)
+    var write: QuorumLevel?
 
     @Option(
         name: .customLong("pw"), help: ArgumentHelp("How many of them must be owners.", valueName: "replicas"),
@@ -51,7 +55,10 @@ struct WriteOptions: ParsableArguments {
     var context: String?
 
     var options: RequestOptions {
-        RequestOptions(write: write, primaryWrite: primaryWrite, durableWrite: durableWrite, sloppy: !strict)
+        var options: RequestOptions = RequestOptions(
+            primaryWrite: primaryWrite, durableWrite: durableWrite, sloppy: !strict)
+        options.writeLevel = write
+        return options
     }
 
     /// Returns what the writer has seen of the key.

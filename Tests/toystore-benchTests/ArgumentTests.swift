@@ -59,6 +59,11 @@ struct ArgumentTests {
         #expect(open.duration == .seconds(3) && open.warmup == .zero && open.seed == 8)
     }
 
+    @Test func `R and W can be local, and the report says so`() throws {
+        let plan = try LoadCommand.parse(["--r", "local", "--w", "local"]).plan(targets: [])
+        #expect(plan.options == .local && LoadReport.describe(plan).hasSuffix("R local, W local"))
+    }
+
     @Test("The default subcommand is load")
     func defaultCommand() throws {
         #expect(try ToystoreBench.parseAsRoot(["--mix", "put"]) is LoadCommand)

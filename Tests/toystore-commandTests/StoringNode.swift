@@ -55,10 +55,11 @@ final class StoringNode: Sendable {
 
     /// Runs a test with a node that answers requests about the cluster in this way.
     static func run(
-        answering json: @escaping @Sendable (ClusterRequest) -> String, _ body: (StoringNode) async throws -> Void
+        answering json: @escaping @Sendable (ClusterRequest) -> String, features: ProtocolFeatures = .extensions,
+        _ body: (StoringNode) async throws -> Void
     ) async throws {
         let node = StoringNode(json: json)
-        let hello = try Hello(role: .peer, nodeID: NodeID(high: 7, low: 7), clusterName: "toys")
+        let hello = try Hello(role: .peer, nodeID: NodeID(high: 7, low: 7), clusterName: "toys", features: features)
         let acceptor = RPCAcceptor(hello: hello) { _ in Delegate(node) }
         let listener = try await RPCListener.bind(
             to: Endpoint(host: "127.0.0.1", port: 0), acceptor: acceptor,

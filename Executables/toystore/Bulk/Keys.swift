@@ -74,7 +74,8 @@ struct Keys: Verb {
                 }
             }
         }
-        try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
+        try await cluster.withBulkClient(on: console, acceptsLocalDefaults: true) {
+            (bulk) async throws(CommandFailure) in
             if let range {
                 try await bulk.forEachPage(from: range, on: console) { (page: RangePage) throws(CommandFailure) in
                     let entries: [RangePage.Entry] = page.entries.filter(lines.lists)

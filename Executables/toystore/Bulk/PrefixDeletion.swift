@@ -16,7 +16,7 @@ struct PrefixDeletion {
     let cluster: ConnectionOptions
 
     private var request: ListRequest {
-        ListRequest(prefix: prefix.bytes, options: RequestOptions(sloppy: options.sloppy))
+        ListRequest(prefix: prefix.bytes, options: RequestOptions(readBefore: options))
     }
 
     func run(on console: Console) async throws(CommandFailure) {
@@ -87,7 +87,7 @@ struct PrefixDeletion {
         _ key: ByteBuffer, options: RequestOptions, with bulk: BulkClient
     ) async throws(CommandFailure) -> Bool {
         try await bulk.attempt(to: "delete \(Key(bytes: key).quoted)") { (client) async throws(ClientFailure) in
-            let read = try await client.get(key, options: RequestOptions(sloppy: options.sloppy))
+            let read = try await client.get(key, options: RequestOptions(readBefore: options))
             guard !read.values.isEmpty else { return false }
             try await client.delete(key, seeing: read.seen, options: options)
             return true

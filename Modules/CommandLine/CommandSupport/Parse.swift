@@ -7,10 +7,21 @@ import StateMachines
 package enum Parse {
     /// Parses a number of replicas.
     package static func quorum(_ text: String) throws -> QuorumSize {
+        guard QuorumLevel(text) != .local else {
+            throw ValidationError("only --r and --w can be local. This option then counts the owners of the zone.")
+        }
         guard let size = QuorumSize(text) else {
             throw ValidationError("“\(text)” is not a number of replicas: give 1 to 16, one, quorum or all.")
         }
         return size
+    }
+
+    /// Parses R or W.
+    package static func level(_ text: String) throws -> QuorumLevel {
+        guard let level = QuorumLevel(text) else {
+            throw ValidationError("“\(text)” is not a number of replicas: give 1 to 16, one, quorum, local or all.")
+        }
+        return level
     }
 
     /// Parses a member and its new weight.

@@ -177,7 +177,7 @@ final class SharedTarget: RedisTarget {
             let outcome: ImportedKey.Outcome = try await write.key.write(
                 to: client, replacing: replacing, options: options, at: time)
             guard replacing, outcome == .empty || outcome == .expired else { return .done(outcome) }
-            let read: ReadResult = try await client.get(write.key.key)
+            let read: ReadResult = try await client.get(write.key.key, options: RequestOptions(readBefore: options))
             if !read.values.isEmpty {
                 _ = try await client.perform(
                     PutRequest(key: write.key.key, content: .tombstone, seeing: read.seen, options: options))

@@ -84,7 +84,7 @@ package struct LoadPlan: Sendable {
             return .plan("the rate must be 1 to \(Self.rateLimit) requests per second, not \(rate)")
         }
         if write != .put, mix.gets > 0 { return .plan("\(write.rawValue) needs the mix put, not \(mix)") }
-        if write != .put, options.write != nil {
+        if write != .put, options.writeLevel != nil {
             return .plan("\(write.rawValue) needs a majority, so W cannot be chosen")
         }
         if targets.isEmpty { return .plan("the plan needs at least one target") }

@@ -160,9 +160,12 @@ extension Console {
 extension ConnectionOptions {
     /// Runs `body` with a client for many requests.
     package func withBulkClient(
-        on console: Console, _ body: (BulkClient) async throws(CommandFailure) -> Void
+        on console: Console, acceptsLocalDefaults: Bool = false,
+        _ body: (BulkClient) async throws(CommandFailure) -> Void
     ) async throws(CommandFailure) {
-        let failure: CommandFailure? = try await withClient(on: console, to: "connect") {
+        let failure: CommandFailure? = try await withClient(
+            on: console, to: "connect", acceptsLocalDefaults: acceptsLocalDefaults
+        ) {
             (client) async throws(ClientFailure) in
             do throws(CommandFailure) {
                 try await body(BulkClient(client: client))

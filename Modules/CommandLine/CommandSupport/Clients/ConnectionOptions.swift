@@ -35,8 +35,12 @@ package struct ConnectionOptions: ParsableArguments {
     /// Runs `body` with a client of the cluster. `purpose` completes the error message “cannot …”. If `writes` is set
     /// and certainly nothing was written, the message says so. `unanswered` is what to do if a request was sent and not
     /// answered, if that is not about a key. `verdict` returns the exit status and the advice of a failure.
+    ///
+    /// A node's `--read local` and `--write local` apply only with `acceptsLocalDefaults`. Otherwise an export or a
+    /// restore would see one site, and look complete.
     package func withClient<Result>(
         on console: Console, to purpose: String, writes: Bool = false, unanswered: String? = nil,
+        acceptsLocalDefaults: Bool = false,
         verdict: (ClientFailure) -> ClientFailure.Verdict = { $0.verdict },
         _ body: (ToystoreClient) async throws(ClientFailure) -> Result
     ) async throws(CommandFailure) -> Result {
@@ -46,6 +50,7 @@ package struct ConnectionOptions: ParsableArguments {
             var configuration = ClientConfiguration()
             (configuration.tls, configuration.credential) = (login.tls, login.token)
             configuration.timeout = timeout ?? configuration.timeout
+            configuration.overridesLocalDefaults = !acceptsLocalDefaults
             let client = try ToystoreClient(nodes: nodes, configuration: configuration)
             let result: Swift.Result<Result, ClientFailure>
             do throws(ClientFailure) {

@@ -63,7 +63,7 @@ package struct ImportedKey: Sendable {
     ) async throws(ClientFailure) -> (puts: [PutRequest], outcome: Outcome) {
         let live = Array(values.filter { $0.isLive(at: time) }.reversed())
         guard !live.isEmpty else { return ([], values.isEmpty ? .empty : .expired) }
-        let read = try await store.get(key)
+        let read = try await store.get(key, options: RequestOptions(readBefore: options))
         var others = read.values
         var lacking: [ExportLine.Value] = []
         for value in live {
