@@ -12,8 +12,14 @@ struct RunArguments: ParsableArguments {
     @Option(help: "The program of a Toystore node. (default: toystore-node in the folder of this program)")
     var node: String?
 
-    @Option(parsing: .unconditional, help: "Number of nodes at the start, 3 to 12.")
-    var nodes = 5
+    @Option(
+        name: .customLong("nodes"), parsing: .unconditional,
+        help: ArgumentHelp(
+            "Number of nodes at the start, 3 to 12. (default: 5, or 3 for each site)", valueName: "nodes"))
+    var nodeCount: Int?
+
+    @Option(help: "Put the nodes at 2 or 3 sites, 80 ms apart and with three replicas each, and use local quorums.")
+    var sites: Int?
 
     @Option(parsing: .unconditional, help: "Minutes with faults, 1 to 1440. (default: 1)")
     var minutes: Int?
@@ -55,6 +61,7 @@ struct RunArguments: ParsableArguments {
     var workload: [RedisWorkload] = []
 
     func validate() throws {
+        try validateSites()
         guard RunOptions.nodeCounts.contains(nodes) else {
             throw ValidationError("--nodes: 3 to 12, not \(nodes): the rules assume three copies")
         }
@@ -76,6 +83,25 @@ struct RunArguments: ParsableArguments {
         if let obstacle = system.obstacle(node: node) { throw ValidationError(obstacle) }
     }
 
+    private func validateSites() throws {
+        guard let sites else { return }
+        guard let layout else { throw ValidationError("--sites: 2 or 3, not \(sites)") }
+        guard nodes >= layout.replicas else {
+            throw ValidationError("--nodes: \(sites) sites need at least \(layout.replicas), not \(nodes)")
+        }
+        guard system == .toystore, schedule == nil, !atomic, workload.isEmpty else {
+            throw ValidationError("--sites is for Toystore only, and takes no --schedule, --atomic or --workload")
+        }
+        if let other = nemeses?.first(where: { !SiteLayout.faults.contains($0) }) {
+            let allowed: [String] = FaultKind.allCases.filter(SiteLayout.faults.contains).map(\.rawValue)
+            throw ValidationError("--nemeses: with --sites, \(allowed.joined(separator: ", ")), not \(other.rawValue)")
+        }
+    }
+
+    private var layout: SiteLayout? { sites.flatMap(SiteLayout.init) }
+
+    private var nodes: Int { nodeCount ?? layout?.replicas ?? 5 }
+
     /// The seconds with faults.
     private var length: Int { seconds ?? (minutes ?? 1) * 60 }
 
@@ -88,6 +114,7 @@ struct RunArguments: ParsableArguments {
         options.schedule = schedule
         options.omissions = omit ?? FaultOmissions()
         options.isAtomic = atomic
+        options.sites = layout
         options.redisWorkloads = RedisWorkload.allCases.filter { workload.contains($0) }
         options.command = (["toystore-teardown"] + command(seed: seed))
             .map { $0.contains(" ") ? "'\($0)'" : $0 }.joined(separator: " ")
@@ -100,6 +127,7 @@ struct RunArguments: ParsableArguments {
             "run", "--seed", "\(seed)", "--nodes", "\(nodes)", "--seconds", "\(length)",
         ]
         if system != .toystore { words += ["--system", system.rawValue] }
+        if let sites { words += ["--sites", "\(sites)"] }
         if let node { words += ["--node", node] }
         if let nemeses {
             words += ["--nemeses", nemeses.isEmpty ? "none" : nemeses.map(\.rawValue).joined(separator: ",")]

@@ -14,7 +14,8 @@ enum TestedSystem: String, CaseIterable, ExpressibleByArgument {
         switch self {
         case .toystore:
             ToystoreSystem(
-                program: node, trustsDisks: options.trustsDisks, hasAtomicPort: !options.redisWorkloads.isEmpty)
+                program: node, trustsDisks: options.trustsDisks, hasAtomicPort: !options.redisWorkloads.isEmpty,
+                sites: options.sites)
         case .redis: RedisSystem()
         case .redisReplicas: RedisSystem(trustsReplicas: true)
         }

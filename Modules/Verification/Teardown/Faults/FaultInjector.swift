@@ -11,7 +11,7 @@ actor FaultInjector {
     private var impossible: Set<FaultKind> = []
     /// Each class and host with a fault that a second one would end early, because both change the same setting.
     private var exclusive: Set<ExclusiveFault> = []
-    var links = LinkFaults()
+    var links: LinkFaults
     /// Whether a fault is changing the directory or the addresses of hosts, so that others of that sort must not begin.
     var isReplacingData = false
     var isMoving = false
@@ -33,7 +33,8 @@ actor FaultInjector {
     }
 
     /// Creates an injector. `plan` is sorted by time.
-    init(_ plan: [PlannedFault], on bed: TestBed) {
+    init(_ plan: [PlannedFault], on bed: TestBed, sites: SiteLayout? = nil) {
+        links = LinkFaults(sites: sites)
         self.plan = plan
         self.bed = bed
     }

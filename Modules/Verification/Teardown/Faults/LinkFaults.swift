@@ -1,9 +1,12 @@
 /// The faults of the network that are in progress, and what they do together.
 struct LinkFaults: Equatable, Sendable {
     private(set) var faults: [PlannedFault] = []
+    private let sites: SiteLayout?
 
-    /// Creates a network without faults.
-    init() {}
+    /// Creates a network without faults. The way between sites takes time even then.
+    init(sites: SiteLayout? = nil) {
+        self.sites = sites
+    }
 
     /// Adds a fault.
     mutating func begin(_ fault: PlannedFault) {
@@ -17,7 +20,11 @@ struct LinkFaults: Equatable, Sendable {
 
     /// The rules for packets from one host to another. `clients` is the number that stands for all clients.
     func rules(from sender: Int, to receiver: Int, clients: Int) -> LinkRules {
-        faults.reduce(into: .none) { rules, fault in
+        var healthy: LinkRules = .none
+        if let sites, sender != clients, receiver != clients, sites.site(of: sender) != sites.site(of: receiver) {
+            healthy.latency = SiteLayout.latency
+        }
+        return faults.reduce(into: healthy) { rules, fault in
             let next = Self.rules(of: fault, from: sender, to: receiver, clients: clients)
             rules.blocksDatagrams = rules.blocksDatagrams || next.blocksDatagrams
             rules.blocksConnections = rules.blocksConnections || next.blocksConnections

@@ -36,8 +36,9 @@ struct LinkFilter: Sendable {
         default: break
         }
         if happens(rules.loss) { return .lose }
-        let delay = delay(under: rules)
-        return .forward(delay: delay, copyDelay: happens(rules.duplication) ? self.delay(under: rules) : nil)
+        let delay = rules.latency + delay(under: rules)
+        return .forward(
+            delay: delay, copyDelay: happens(rules.duplication) ? rules.latency + self.delay(under: rules) : nil)
     }
 
     private mutating func delay(under rules: LinkRules) -> Int64 {

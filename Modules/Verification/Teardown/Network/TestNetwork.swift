@@ -46,6 +46,8 @@ struct LinkRules: Equatable, Sendable {
     var delayed = 0.0
     /// The longest delay, in nanoseconds. Each order of magnitude from 100 µs on is equally likely.
     var longestDelay: Int64 = 0
+    /// The time that every packet takes besides, in nanoseconds.
+    var latency: Int64 = 0
 
     /// Rules that let every packet pass.
     static var none: LinkRules { LinkRules() }

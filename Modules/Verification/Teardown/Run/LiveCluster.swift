@@ -35,7 +35,8 @@ struct LiveCluster {
                 for order in (try? judge.handle(event, at: now)) ?? [] {
                     switch order {
                     case .submit(let request, let operation, let node):
-                        guard let client = clients[node], let request = Request(request) else { continue }
+                        guard let client = clients[node], let recorded = Request(request) else { continue }
+                        let request: Request = description.options.sites?.localize(recorded) ?? recorded
                         group.addTask {
                             // Without a response, the client gives up at its deadline.
                             guard let response = await client.respond(to: request) else { return }

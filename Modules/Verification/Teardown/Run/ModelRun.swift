@@ -11,7 +11,7 @@ package struct ModelRun {
     /// The nodes as they appear in the record.
     private struct System: SystemUnderTest {
         let name = "model"
-        let replicas = 3
+        let replicas: Int
         let uses: Set<KeyUse>
 
         func command(for host: TestHost, among hosts: [TestHost]) -> NodeCommand {
@@ -70,7 +70,7 @@ package struct ModelRun {
         _ options: RunOptions, uses: Set<KeyUse>, plan: [PlannedFault] = [],
         events: [(time: Int64, event: RunEvent)] = []
     ) {
-        description = RunDescription(System(uses: uses), options, plan: plan)
+        description = RunDescription(System(replicas: options.sites?.replicas ?? 3, uses: uses), options, plan: plan)
         generator = SeededGenerator(seed: options.seed)
         let end = Int64(options.seconds + 1) * Self.second
         add(.event(.phase(.starting)), at: 0)

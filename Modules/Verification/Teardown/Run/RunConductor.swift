@@ -26,7 +26,8 @@ struct RunConductor {
             try await redis.createTables()
             input.yield(.phase(.faults))
             async let redisClients: Void = redis.run()
-            let injector = FaultInjector(plan, on: bed)
+            let injector = FaultInjector(plan, on: bed, sites: options.sites)
+            if options.sites != nil { await injector.applyLinks() }
             await injector.run(for: .seconds(options.seconds))
             try Task.checkCancellation()
             try await injector.end()

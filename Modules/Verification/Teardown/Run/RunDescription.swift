@@ -30,14 +30,16 @@ public struct RunDescription: Equatable, Sendable {
 }
 
 // The format, then the fields in the order of `encode`. Numbers are varints, and texts have a length prefix. The format
-// is 3, or 4 if the run has atomic operations. The Redis workloads come last, and only if there are any.
+// is 3, or 4 if the run has atomic operations, or 5 if it has sites, whose number follows from that of the replicas. The
+// Redis workloads come last, and only if there are any.
 extension RunDescription {
-    private static let (format, atomicFormat) = (3, 4)
+    private static let (format, atomicFormat, sitesFormat) = (3, 4, 5)
     private static let textLimit = 1 << 16
     private static let faultLimit = 1 << 20
 
     func encode(into buffer: inout ByteBuffer) {
-        buffer.writeVarint(UInt64(options.isAtomic ? Self.atomicFormat : Self.format))
+        buffer.writeVarint(
+            UInt64(options.sites != nil ? Self.sitesFormat : options.isAtomic ? Self.atomicFormat : Self.format))
         buffer.writePrefixed(release)
         buffer.writePrefixed(system)
         buffer.writeVarint(UInt64(max(replicas, 0)))
@@ -61,7 +63,7 @@ extension RunDescription {
 
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         let format = try buffer.decodeCount(limit: .max, "format")
-        guard format == Self.format || format == Self.atomicFormat else {
+        guard (Self.format...Self.sitesFormat).contains(format) else {
             throw .invalid("format, which is that of another release,")
         }
         release = try buffer.decodePrefixedString(limit: Self.textLimit, "release")
@@ -72,6 +74,10 @@ extension RunDescription {
         guard self.uses.count == uses.count, !uses.isEmpty else { throw .invalid("uses") }
         options = RunOptions(seed: try buffer.decodeVarint("seed"))
         options.isAtomic = format == Self.atomicFormat
+        if format == Self.sitesFormat {
+            options.sites = SiteLayout(count: replicas / SiteLayout.replicasOfSite)
+            guard options.sites?.replicas == replicas else { throw .invalid("replicas") }
+        }
         options.nodes = try buffer.decodeCount(limit: 1 << 10, "nodes")
         options.seconds = try buffer.decodeCount(limit: RunOptions.longest, "seconds")
         memoryLimit = try buffer.decodeCount(limit: .max, "memory")

@@ -18,6 +18,7 @@ final class RunJudge {
     private(set) var atomic: AtomicJudge?
     private(set) var redis: RedisJudge
     private var answers = AnswerChecker()
+    private let sites: SiteChecker?
     private var faults: Disturbances
     private var overdue = OverdueResponses()
     private var audit: Audit
@@ -44,7 +45,7 @@ final class RunJudge {
     init(_ run: RunDescription) {
         var load: WorkloadOptions = run.options.workload(for: run.uses)
         // Other systems do not promise what the racers check.
-        if run.plan.isEmpty, run.options.schedule == nil, run.system == ToystoreSystem.name {
+        if run.plan.isEmpty, run.options.schedule == nil, run.options.sites == nil, run.system == ToystoreSystem.name {
             (load.races.clients, load.races.keys, load.races.deletes) = (4, 32 + run.options.seconds / 2, false)
         }
         workload = Workload(load, replicas: run.replicas, seed: run.options.seed)
@@ -52,6 +53,7 @@ final class RunJudge {
         audit = Audit(keyCount: workload.history.keys.count)
         faults = Disturbances(run.plan)
         memoryLimit = run.memoryLimit
+        sites = run.options.sites.map(SiteChecker.init)
         redis = RedisJudge(run.options.redisWorkloads)
         answers.hidesExpiredValues = true
         if run.options.isAtomic { atomic = AtomicJudge(run.options, in: cluster) }
@@ -181,6 +183,7 @@ final class RunJudge {
         let key = workload.history.keys[operation.key].name
         if let violation = checkReason(response, of: operation.node, for: key, since: operation.began)
             ?? answers.check(response, to: number, in: &workload.history)
+            ?? sites?.check(response, to: number, in: workload.history)
         {
             return violation
         }

@@ -8,6 +8,7 @@ extension RunOptions {
             omitting: omissions.contains)
         let changes = schedule?.changes(hosts: nodes, length: length, lossyHost: drawn.lossyHost) ?? []
         return (drawn.faults + changes.filter { !omissions.contains($0.number, of: $0.kind) })
+            .map { sites?.adjusted($0, hosts: nodes, length: length) ?? $0 }
             .sorted { $0.begin < $1.begin }
     }
 }

@@ -23,6 +23,8 @@ public struct RunOptions: Equatable, Sendable {
     package var isAtomic = false
     /// What further clients do at Toystore's atomic Redis port and on its tables. No workload occurs twice.
     package var redisWorkloads: [RedisWorkload] = []
+    /// The sites, if the nodes are at several and the clients use local quorums.
+    package var sites: SiteLayout?
 
     /// Whether nodes stop waiting for a holder that is down, as they do by default, and trust their own disks. In runs
     /// with an odd seed, and atomic operations or Redis workloads, they never do.
@@ -75,6 +77,7 @@ public struct RunOptions: Equatable, Sendable {
             load.sessionKeys = min(sessionKeys + seconds / 60, 16)
         }
         schedule?.adjust(&load)
+        sites?.adjust(&load)
         return load
     }
 }

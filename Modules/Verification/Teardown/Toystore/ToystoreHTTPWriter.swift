@@ -106,7 +106,8 @@ final class ToystoreHTTPWriter: Sendable {
     private static func query(of put: PutRequest) -> String {
         let options = put.options
         var parameters = ["sloppy=\(options.sloppy)"]
-        for (name, size) in [("w", options.write), ("pw", options.primaryWrite), ("dw", options.durableWrite)] {
+        if let level = options.writeLevel { parameters.append("w=\(level)") }
+        for (name, size) in [("pw", options.primaryWrite), ("dw", options.durableWrite)] {
             if let size { parameters.append("\(name)=\(size)") }
         }
         if let timeout = options.timeout { parameters.append("timeout=\(max(timeout / 1_000_000, 1))") }

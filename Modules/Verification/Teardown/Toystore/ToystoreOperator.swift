@@ -1,5 +1,6 @@
 import ClusterAdministration
 import ClusterClient
+import Coordinator
 import Foundation
 import NIOCore
 import StateMachines
@@ -37,6 +38,17 @@ package struct ToystoreOperator: Sendable {
     /// Returns the owners of every partition, as the node sees them.
     package func ring() async throws -> RingStatus {
         try await ask { try await $0.ring() }
+    }
+
+    /// Returns the values of all keys, as a local quorum of the node's site has them.
+    func localValues() async throws -> [String: Set<String>] {
+        try await ask { client in
+            var values: [String: Set<String>] = [:]
+            for try await entry in client.entries(prefix: "", options: .local) {
+                values[String(buffer: entry.key)] = Set(entry.read?.values.map { String(buffer: $0.bytes) } ?? [])
+            }
+            return values
+        }
     }
 
     /// Plans a change of the membership, and commits the plan. Fails if it has risks.

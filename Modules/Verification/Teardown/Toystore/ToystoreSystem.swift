@@ -7,10 +7,12 @@ package struct ToystoreSystem: SystemUnderTest {
     private let program: String
     private let trustsDisks: Bool
     private let hasAtomicPort: Bool
+    private let sites: SiteLayout?
 
     /// Creates the system. `program` is the path of `toystore-node`; `nil` for the one in the folder of this program.
     /// Without `trustsDisks`, a node that starts waits for all other holders before its votes count.
-    package init(program: String?, trustsDisks: Bool = true, hasAtomicPort: Bool = false) {
+    package init(program: String?, trustsDisks: Bool = true, hasAtomicPort: Bool = false, sites: SiteLayout? = nil) {
+        self.sites = sites
         self.hasAtomicPort = hasAtomicPort
         self.trustsDisks = trustsDisks
         self.program = program ?? OwnProgram.neighbour("toystore-node")
@@ -27,12 +29,13 @@ package struct ToystoreSystem: SystemUnderTest {
 
     static let name: String = "toystore"
     package var name: String { Self.name }
-    package var replicas: Int { 3 }
+    package var replicas: Int { sites?.replicas ?? 3 }
     package var uses: Set<KeyUse> { Set(KeyUse.allCases) }
 
     /// All classes, except those after which a database of the atomic port may have lost votes. Unlike a key, a
     /// database cannot be replaced by a new one again and again.
     package var faults: Set<FaultKind> {
+        guard sites == nil else { return SiteLayout.faults }
         let losingVotes: [FaultKind] = trustsDisks ? [.clone, .rot, .restoredBackup] : [.clone]
         return Set(FaultKind.allCases).subtracting(hasAtomicPort ? losingVotes : [])
     }
@@ -49,6 +52,10 @@ package struct ToystoreSystem: SystemUnderTest {
             arguments += ["--seed", "\(other.address):\(other.port)"]
         }
         if hasAtomicPort { arguments += ["--redis-atomic-port", "\(Self.atomicPort(of: host))"] }
+        if let sites {
+            arguments += ["--replicas", "\(replicas)", "--zone", sites.zone(of: host.index)]
+            arguments += ["--read", "local", "--write", "local"]
+        }
         if !trustsDisks { arguments += ["--trust-disk-after", "never"] }
         if let member = host.replacedMember { arguments += ["--replace", member] }
         return NodeCommand(program: program, arguments: arguments)
@@ -93,6 +100,23 @@ package struct ToystoreSystem: SystemUnderTest {
                 return "\(host.name) does not say how the cluster is"
             }
             if let unrest = status.unrest(members: hosts.count) { return "\(unrest), says \(host.name)" }
+        }
+        guard let sites else { return nil }
+        return await disagreement(of: hosts.prefix(sites.count))
+    }
+
+    /// Returns a key that differs between the local listings of some hosts. Unlike reads, listings repair nothing.
+    private func disagreement(of hosts: ArraySlice<TestHost>) async -> String? {
+        var first: [String: Set<String>]?
+        for host in hosts {
+            guard let values = try? await ToystoreOperator(of: host).localValues() else {
+                return "\(host.name) does not list the keys of its site"
+            }
+            let others: [String: Set<String>] = first ?? values
+            if let key = Set(values.keys).union(others.keys).sorted().first(where: { values[$0] != others[$0] }) {
+                return "the site of \(host.name) has other values of \(key) than the first site"
+            }
+            first = values
         }
         return nil
     }
