@@ -156,13 +156,16 @@ struct ParameterTests {
             #expect(server.node.withState { $0.requests.map(\.options) } == [.local, .local, .local, .local])
             _ = try await server.ask("GET", "/v1/keys?r=local")
             #expect(server.node.withState { $0.listRequests.map(\.options.readsLocally) } == [true])
-            _ = try await server.ask("GET", "/v1/keys?order=key&r=local")
-            guard case .range(let range)? = server.node.queries.last else {
-                Issue.record("no ordered listing arrived")
-                return
-            }
-            #expect(range.options.readsLocally)
         }
+    }
+
+    @Test func `an ordered listing with a local quorum cannot begin a feed`() throws {
+        let (local, both) = (try EmbeddedConnection(), try EmbeddedConnection())
+        try local.get("/v1/keys?order=key&r=local")
+        #expect(
+            local.node.queries == [.range(RangeRequest(options: RequestOptions(readLevel: .local, writeLevel: nil)))])
+        try both.get("/v1/keys?order=key&r=local&changes=true")
+        #expect(try both.statuses() == [400] && both.node.queries.isEmpty)
     }
 
     @Test(arguments: [("pr", "r"), ("pw", "w"), ("dw", "w")])

@@ -10,7 +10,9 @@ struct ListingParameters {
     private(set) var note: String?
     /// Whether the keys are listed in the order of their bytes, rather than that of their tokens.
     private(set) var isOrderedByKey: Bool = false
-    private var range: RangeRequest = RangeRequest(beginsFeed: true)
+    private var range: RangeRequest = RangeRequest()
+    /// The parameter `changes`.
+    private var beginsFeed: Bool?
     /// The text of `after`, whose form depends on the order.
     private var after: String = ""
     private var cursor: ChangeCursor?
@@ -30,7 +32,7 @@ struct ListingParameters {
         case .end: range.end = value.isEmpty ? nil : try bytes(name, value)
         case .reverse: range.isReversed = try name.flag(value)
         case .values: range.includesValues = try name.flag(value)
-        case .changes: range.beginsFeed = try name.flag(value)
+        case .changes: beginsFeed = try name.flag(value)
         case .after: after = value
         case .cursor:
             cursor = try Self.cursor(value, named: name.rawValue)
@@ -63,6 +65,10 @@ struct ListingParameters {
     func rangeRequest(options: RequestOptions) throws(Problem) -> RangeRequest {
         var request: RangeRequest = range
         request.options = options
+        request.beginsFeed = beginsFeed ?? !options.readsLocally
+        guard !request.beginsFeed || !options.readsLocally else {
+            throw .invalid(Name.changes.rawValue, "a feed needs a majority of all owners: leave out this or r=local")
+        }
         if !after.isEmpty {
             guard let cursor = RangeCursor(text: after) else { throw foreignCursor }
             request.after = cursor

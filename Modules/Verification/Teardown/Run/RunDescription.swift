@@ -30,8 +30,8 @@ public struct RunDescription: Equatable, Sendable {
 }
 
 // The format, then the fields in the order of `encode`. Numbers are varints, and texts have a length prefix. The format
-// is 3, or 4 if the run has atomic operations, or 5 if it has sites, whose number follows from that of the replicas. The
-// Redis workloads come last, and only if there are any.
+// is 3, or 4 if the run has atomic operations, or 5 if it has sites, whose number follows from that of the replicas.
+// The Redis workloads come last, and only if there are any.
 extension RunDescription {
     private static let (format, atomicFormat, sitesFormat) = (3, 4, 5)
     private static let textLimit = 1 << 16
