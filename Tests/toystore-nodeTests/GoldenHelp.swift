@@ -121,8 +121,8 @@ let goldenHelp = """
 
     REQUESTS:
       --read <number|quorum|local|all|one>
-                              R: how many replicas answer a read, unless the request sets it; local is a
-                              majority of those in this node's zone. (default: quorum)
+                              R: how many replicas answer a read, unless the request sets it; local is
+                              a majority of those in this node's zone. (default: quorum)
       --write <number|quorum|local|all|one>
                               W: how many replicas store a write before it is acknowledged, unless the
                               request sets it. (default: quorum)
