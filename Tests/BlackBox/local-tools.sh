@@ -44,7 +44,7 @@ succeeds "$toystore" keys --prefix cart/
 succeeds curl -sf "$(url 1 '/v1/keys?order=key&r=local')"
 # Each of them keeps trying for some time.
 waiting=()
-for command in 'export half.jsonl' 'delete --prefix cart/ --yes' 'restore copy --prefix cart/ --replace'; do
+for command in 'export half.jsonl' 'delete --prefix cart/ --yes' 'restore copy --as-writes cart/ --replace'; do
     # shellcheck disable=SC2086
     (mkdir "${command%% *}" && cd "${command%% *}" && ln -s ../copy . && refuses 'cannot (list|write)' "$toystore" $command) &
     waiting+=($!)

@@ -27,15 +27,16 @@ import Testing
     }
 
     @Test func `a strict local read must know the writes of its own site, and no others`() throws {
-        let judge = judge(uses: [.singleWriter]) { if case .found = $0 { .absent } else { $0 } }
-        #expect(try #require(judge.violation).what.hasPrefix("a local read misses"))
-        let history = judge.workload.history
+        let broken = judge(uses: [.singleWriter]) { if case .found = $0 { .absent } else { $0 } }
+        #expect(try #require(broken.violation).what.hasPrefix("a local read misses") && broken.phases[.audit] == nil)
+        let history = judge(uses: [.singleWriter]).workload.history
         let reads = history.operations.indices.filter { number in
             let read = history.operations[number]
             let before = history.keys[read.key].writes.filter { $0.outcome == .done && $0.ended < read.began }
-            return read.kind == .read && !read.options.sloppy && !before.isEmpty
+            return read.kind == .read && !read.options.sloppy && read.options.read == .one && !before.isEmpty
                 && before.allSatisfy { history.operations[$0.operation].node % 2 != read.node % 2 }
         }
+        #expect(!reads.isEmpty)
         for number in reads { #expect(SiteChecker(layout: layout).check(.absent, to: number, in: history) == nil) }
     }
 
