@@ -37,10 +37,25 @@ puts_race() {
         fail "racing puts have wrong results in a mixed cluster"
 }
 
+# refuses_local_quorums INDEX: this upgraded node names the members that have yet to be upgraded.
+refuses_local_quorums() {
+    local request names=('' 'n2, n3 run' 'n3 runs')
+    for request in 'PUT kv/local?w=local' 'DELETE kv/local?w=local' 'GET kv/local?r=local' 'GET keys?r=local'; do
+        prints "[\" ]${names[$1]} .*upgrade.*\"status\":400" curl -s -m 60 -X "${request% *}" "$(url "$1" "/v1/${request#* }")"
+    done
+}
+
 for index in 1 2 3; do
     upgrade "$index"
     is_followed "$index"
-    [[ $version == 0.6 ]] || ((index == 3)) || puts_race
+    if [[ $version == 0.7 ]] && ((index < 3)); then
+        puts_race
+        refuses_local_quorums "$index"
+    fi
+done
+for index in 1 2 3; do
+    eventually curl -s -m 60 --fail-with-body -X PUT -d "value $index" "$(url "$index" '/v1/kv/local?w=local')"
+    prints "^value $index$" curl -s -m 60 "$(url "$index" '/v1/kv/local?r=local')"
 done
 end_loads
 prints '^item-1 item-2 item-3$' jq -rs '[.[].Records[].dynamodb.Keys.id.S] | unique | join(" ")' events

@@ -2,18 +2,32 @@
 
 A node listens on 127.0.1.N and advertises 127.0.2.N, with the same port. A connection's source is found by its
 process.
+
+With --west, the nodes are at two sites, and the port --control takes one of these lines in each connection. It answers
+with the bytes that have crossed the link between the sites, without the headers of TCP and UDP.
+
+    cut     nothing crosses the link, and no node is told
+    stall   only datagrams cross it, so gossip finds all members alive
+    heal    everything crosses it again
+    count   changes nothing
+
+As in TCP, a connection that outlasts a cut loses nothing. One that its sender has closed meanwhile loses the rest.
+Unlike in a real cut, the kernel still accepts connections, and acknowledges what fits into its buffers.
 """
 
 import argparse
 import asyncio
 import os
 import signal
+import socket
+import sys
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
 from pathlib import Path
 
 Address = tuple[str, int]
+Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+ESTABLISHED = b"\x01"
 
 
 def read_delay(text: str) -> tuple[tuple[int, int], float]:
@@ -27,6 +41,9 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--delay", type=read_delay, action="append", default=[], metavar="FROM:TO:MILLISECONDS")
     parser.add_argument("--later", type=read_delay, action="append", default=[], help="a longer delay, from SIGUSR1 on")
     parser.add_argument("--pids", type=Path, required=True, help="a folder with nN.pid for each node, once that runs")
+    parser.add_argument("--west", type=int, action="append", default=[], metavar="NODE", help="the others are east")
+    parser.add_argument("--round-trip", type=float, default=80, metavar="MILLISECONDS", help="between the sites")
+    parser.add_argument("--control", type=int, metavar="PORT", help="at 127.0.2.1")
     return parser.parse_args()
 
 
@@ -40,18 +57,47 @@ def open_files(pid_file: Path) -> set[str]:
     return files
 
 
-async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: Callable[[], float]) -> None:
-    loop = asyncio.get_running_loop()
-    try:
-        while received := await reader.read(1 << 18):
-            if delay():
-                loop.call_later(delay(), writer.write, received)
-            else:
-                writer.write(received)
-    except ConnectionError:
-        pass
-    await asyncio.sleep(delay())
-    writer.close()
+def as_in_proc(address: Address) -> str:
+    return f"{int.from_bytes(socket.inet_aton(address[0]), sys.byteorder):08X}:{address[1]:04X}"
+
+
+def is_open(writer: asyncio.StreamWriter) -> bool:
+    """Returns whether the other end still has the connection, even if not all that it has sent was read."""
+    connection = writer.get_extra_info("socket")
+    return not writer.is_closing() and connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) == ESTABLISHED
+
+
+def write(writer: asyncio.StreamWriter, data: bytes) -> None:
+    if not writer.is_closing():
+        writer.write(data)
+
+
+class Link:
+    def __init__(self) -> None:
+        self.passes_datagrams = True
+        self.passes_streams = asyncio.Event()
+        self.passes_streams.set()
+        self.bytes = 0
+
+    async def control(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        match (await reader.readline()).strip():
+            case b"cut" | b"stall" as command:
+                self.passes_datagrams = command == b"stall"
+                self.passes_streams.clear()
+            case b"heal":
+                self.passes_datagrams = True
+                self.passes_streams.set()
+            case command if command != b"count":
+                return writer.close()
+        writer.write(b"%d\n" % self.bytes)
+        writer.close()
+
+    async def is_crossed_by(self, sender: asyncio.StreamWriter) -> bool:
+        """Waits for the end of a cut. Returns false if the sender has given up meanwhile."""
+        if self.passes_streams.is_set():
+            return True
+        await self.passes_streams.wait()
+        return is_open(sender)
 
 
 class Datagrams(asyncio.DatagramProtocol):
@@ -67,16 +113,44 @@ class Proxy:
         self.options = options
         self.nodes = range(1, len(options.ports) + 1)
         self.delays: dict[tuple[int, int], float] = dict(options.delay)
+        self.between_sites = Link()
+        # Nothing cuts this one.
+        self.elsewhere = Link()
+        for west in options.west:
+            for east in set(self.nodes) - set(options.west):
+                self.delays[east, west] = self.delays[west, east] = options.round_trip / 2000
         # The socket at the advertised address of each node.
         self.sockets: dict[int, asyncio.DatagramTransport] = {}
 
     def delay(self, source: int, destination: int) -> float:
         return self.delays.get((source, destination), 0)
 
-    def source(self, port: int) -> int:
-        """Returns the node that has the TCP socket with this local port, or 0 for another program."""
-        rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
-        sockets = {f"socket:[{row[9]}]" for row in rows if int(row[1].split(":")[1], 16) == port}
+    def link(self, source: int, destination: int) -> Link:
+        is_between = source and destination and (source in self.options.west) != (destination in self.options.west)
+        return self.between_sites if is_between else self.elsewhere
+
+    async def copy(self, sender: Stream, writer: asyncio.StreamWriter, source: int, destination: int) -> None:
+        loop, link = asyncio.get_running_loop(), self.link(source, destination)
+        with suppress(ConnectionError):
+            while (received := await sender[0].read(1 << 18)) and await link.is_crossed_by(sender[1]):
+                link.bytes += len(received)
+                if delay := self.delay(source, destination):
+                    loop.call_later(delay, write, writer, received)
+                else:
+                    write(writer, received)
+        await link.passes_streams.wait()
+        await asyncio.sleep(self.delay(source, destination))
+        writer.close()
+
+    def source(self, connection: asyncio.StreamWriter) -> int:
+        """Returns the node at the other end of a connection, or 0 for another program."""
+        # Sockets with different destinations can have the same port.
+        ends = " ".join(as_in_proc(connection.get_extra_info(end)) for end in ("peername", "sockname"))
+        # The kernel can skip a row while other sockets come and go.
+        for _ in range(3):
+            rows = Path("/proc/net/tcp").read_text().splitlines()
+            if sockets := {f"socket:[{row.split()[9]}]" for row in rows if ends in row}:
+                break
         return next((node for node in self.nodes if sockets & open_files(self.options.pids / f"n{node}.pid")), 0)
 
     def address(self, node: int) -> Address:
@@ -86,19 +160,22 @@ class Proxy:
         loop = asyncio.get_running_loop()
 
         async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            peer = self.source(writer.get_extra_info("peername")[1])
+            peer = self.source(writer)
+            if not await self.link(peer, node).is_crossed_by(writer):
+                return writer.close()
             try:
                 answers, questions = await asyncio.open_connection(*self.address(node))
             except OSError:
                 return writer.close()
             await asyncio.gather(
-                copy(reader, questions, partial(self.delay, peer, node)),
-                copy(answers, writer, partial(self.delay, node, peer)))
+                self.copy((reader, writer), questions, peer, node), self.copy((answers, questions), writer, node, peer))
 
         def forward(data: bytes, source: Address) -> None:
             # It seems to come from the sender's advertised address, so the answer passes the proxy too.
             sender = self.options.ports.index(source[1]) + 1
-            loop.call_later(self.delay(sender, node), self.sockets[sender].sendto, data, self.address(node))
+            if (link := self.link(sender, node)).passes_datagrams:
+                link.bytes += len(data)
+                loop.call_later(self.delay(sender, node), self.sockets[sender].sendto, data, self.address(node))
 
         advertised = (f"127.0.2.{node}", self.options.ports[node - 1])
         self.sockets[node], _ = await loop.create_datagram_endpoint(lambda: Datagrams(forward), advertised)
@@ -107,6 +184,8 @@ class Proxy:
     async def run(self) -> None:
         for node in self.nodes:
             await self.serve(node)
+        if self.options.control:
+            await asyncio.start_server(self.between_sites.control, "127.0.2.1", self.options.control)
         asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, self.delays.update, self.options.later)
         print("ready", flush=True)
         await asyncio.Event().wait()
