@@ -48,7 +48,8 @@ class Node:
         self.redis = self.connect(2, decode_responses=True)
 
     def connect(self, offset, **options):
-        return redis.Redis(self.host, self.port + offset, socket_timeout=TIMEOUT, retry=Retry(NoBackoff(), 0), **options)
+        never = Retry(NoBackoff(), 0)
+        return redis.Redis(self.host, self.port + offset, socket_timeout=TIMEOUT, retry=never, **options)
 
     def request(self, method, path, body=None, statuses=(200,), **headers):
         """Returns the response, and its body."""
@@ -64,7 +65,8 @@ class Node:
         return json.loads(self.request("GET", path)[1])
 
     def put(self, key, value, query="", context=None):
-        self.request("PUT", f"/v1/kv/{key}{query}", value, [204], **({"X-Toystore-Context": context} if context else {}))
+        headers = {"X-Toystore-Context": context} if context else {}
+        self.request("PUT", f"/v1/kv/{key}{query}", value, [204], **headers)
 
     def delete(self, key, query=""):
         self.request("DELETE", f"/v1/kv/{key}{query}", statuses=[204])

@@ -48,7 +48,7 @@ def left_by(prefix):
 
 def is_listed(prefix, node):
     expect(node.keys(f"prefix={prefix}/"), left_by(prefix), f"a listing at {node.name}")
-    expect(node.keys(f"prefix={prefix}/&order=key&changes=false"), left_by(prefix), f"an ordered listing at {node.name}")
+    expect(node.keys(f"prefix={prefix}/&order=key&changes=false"), left_by(prefix), f"keys in order at {node.name}")
     expect(sorted(node.redis.scan_iter(f"{prefix}/*", 1000)), left_by(prefix), f"SCAN at {node.name}")
 
 
