@@ -20,7 +20,7 @@ import asyncio
 import os
 import signal
 import socket
-import sys
+import struct
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -28,6 +28,7 @@ from pathlib import Path
 Address = tuple[str, int]
 Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 ESTABLISHED = b"\x01"
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST = 4, 20, 1
 
 
 def read_delay(text: str) -> tuple[tuple[int, int], float]:
@@ -51,14 +52,21 @@ def open_files(pid_file: Path) -> set[str]:
     """Returns what the descriptors of a node refer to, or nothing if it does not run."""
     files = set()
     with suppress(FileNotFoundError, ProcessLookupError):
-        for descriptor in Path("/proc", pid_file.read_text().strip(), "fd").iterdir():
+        for descriptor in os.scandir(f"/proc/{pid_file.read_text().strip()}/fd"):
             with suppress(FileNotFoundError):
                 files.add(os.readlink(descriptor))
     return files
 
 
-def as_in_proc(address: Address) -> str:
-    return f"{int.from_bytes(socket.inet_aton(address[0]), sys.byteorder):08X}:{address[1]:04X}"
+def inode_of(local: Address, remote: Address) -> int:
+    """Returns the inode of a TCP socket, or 0. To read /proc/net/tcp instead would hold up all other connections."""
+    # The messages are those of sock_diag(7).
+    ends = struct.pack("!HH16s16s", local[1], remote[1], socket.inet_aton(local[0]), socket.inet_aton(remote[0]))
+    request = struct.pack("=BBxxi36siq", socket.AF_INET, socket.IPPROTO_TCP, -1, ends, 0, -1)
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_DGRAM, NETLINK_SOCK_DIAG) as kernel:
+        kernel.send(struct.pack("=IHH8x", 16 + len(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST) + request)
+        reply = kernel.recv(4096)
+    return struct.unpack_from("=I", reply, 84)[0] if struct.unpack_from("=H", reply, 4)[0] == SOCK_DIAG_BY_FAMILY else 0
 
 
 def is_open(writer: asyncio.StreamWriter) -> bool:
@@ -142,16 +150,12 @@ class Proxy:
         await asyncio.sleep(self.delay(source, destination))
         writer.close()
 
-    def source(self, connection: asyncio.StreamWriter) -> int:
-        """Returns the node at the other end of a connection, or 0 for another program."""
-        # Sockets with different destinations can have the same port.
-        ends = " ".join(as_in_proc(connection.get_extra_info(end)) for end in ("peername", "sockname"))
-        # The kernel can skip a row while other sockets come and go.
-        for _ in range(3):
-            rows = Path("/proc/net/tcp").read_text().splitlines()
-            if sockets := {f"socket:[{row.split()[9]}]" for row in rows if ends in row}:
-                break
-        return next((node for node in self.nodes if sockets & open_files(self.options.pids / f"n{node}.pid")), 0)
+    def source(self, connection: asyncio.StreamWriter) -> int | None:
+        """Returns the node at the other end of a connection, 0 for another program, or None if that end is closed."""
+        if not (inode := inode_of(*map(connection.get_extra_info, ("peername", "sockname")))):
+            return None
+        files = ((node, open_files(self.options.pids / f"n{node}.pid")) for node in self.nodes)
+        return next((node for node, names in files if f"socket:[{inode}]" in names), 0)
 
     def address(self, node: int) -> Address:
         return f"127.0.1.{node}", self.options.ports[node - 1]
@@ -161,7 +165,7 @@ class Proxy:
 
         async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             peer = self.source(writer)
-            if not await self.link(peer, node).is_crossed_by(writer):
+            if peer is None or not await self.link(peer, node).is_crossed_by(writer):
                 return writer.close()
             try:
                 answers, questions = await asyncio.open_connection(*self.address(node))

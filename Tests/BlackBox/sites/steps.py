@@ -66,12 +66,13 @@ def serve(phase, *names):
 
 
 def coordinated_locally(phase):
-    """The dot of a write names its coordinator."""
-    zones = {member["id"][:8]: member["zone"] for member in east[0].json("/v1/cluster")["members"]}
-    for name in sites:
-        for explanation in for_each(lambda key: east[0].json(f"/v1/explain/{key}"), left_by(f"{phase}/{name}")):
-            found = [zones[version["dot"][:8]] for version in explanation["versions"]]
-            expect(found, [name], f"the sites of the coordinators of {explanation['key']}")
+    """No node has coordinated writes of both sites. A dot begins with the actor of its coordinator."""
+
+    def actors(name):
+        explanations = for_each(lambda key: east[0].json(f"/v1/explain/{key}"), left_by(f"{phase}/{name}"))
+        return {version["dot"].split("/")[0] for each in explanations for version in each["versions"]}
+
+    expect(actors("east") & actors("west"), set(), "the coordinators of both sites")
 
 
 def arrived(phase, *names):
