@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: ci
 # tools/run shows one line in place of the compiler's output, unless the build fails. Its nodes end with it, also if
-# nobody reads its output any more. A script stands in for the toolchain.
+# nobody reads its output any more. With --sites, one site serves alone. A script stands in for the toolchain.
 # shellcheck source=Tests/BlackBox/lib/namespace.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 # shellcheck source=Tests/BlackBox/lib/secure.sh
@@ -51,4 +51,19 @@ prints '^1$' grep -c 'building toystore-node and toystore: ' run.log
 prints '^1$' grep -c 'not optimized' run.log
 grep -E 'Compiling|remark' run.log && fail "the compiler's output is shown" run.log
 [[ -x .build/quick/debug/toystore ]] || fail "the folder of earlier guides lacks the programs"
-echo "tools/run shows its progress, and stops its nodes"
+
+refused 2 usage tools/run --sites --nodes 4
+: >run.log
+tools/run --quick --sites >run.log 2>&1 &
+script=$!
+started+=("$script")
+says run 'Ctrl-C stops the nodes' 120
+mapfile -t nodes < <(cat toystore-data/sites/*.pid)
+started+=("${nodes[@]}")
+succeeds "$toystore" wait --members 6 --at-most 120s
+prints ' 6 replicas' "$toystore" status
+(($(grep -cE '^node([123] .* east|[456] .* west)$' out) == 6)) || fail "the nodes are not at two sites" out
+kill_now "${nodes[@]:3}"
+eventually "$toystore" put greeting hello
+prints '^hello$' "$toystore" get greeting
+echo "tools/run shows its progress, stops its nodes, and starts two sites"
