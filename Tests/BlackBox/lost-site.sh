@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: release
-# One of two sites loses its three nodes and their disks. The other goes on, and three new nodes take the places of the
-# lost ones, by the steps of the guide. Then both sites have all data, and what needs a majority works again.
+# One of two sites loses its three nodes and their disks. The other goes on. Once the lost members are removed, what
+# needs a majority works again, and three new nodes get all data. These are the steps of the guide.
 # shellcheck source=Tests/BlackBox/lib/redis.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"
 # shellcheck source=Tests/BlackBox/lib/sites.sh
@@ -21,15 +21,17 @@ rm -r n4 n5 n6
 step reachable east 3
 step serve alone east
 
-for index in 4 5 6; do start_at_site "$index" --replace "n$index"; done
-for index in 4 5 6; do says "n$index" '^ready ' 120; done
-"$toystore" wait --at-most 120s >out 2>&1 || fail "the new members do not get their data" out
+"$toystore" remove n4 n5 n6 --force fewer-copies --force fewer-zones >out 2>&1 || fail "the site is not removed" out
+grep -q 'local writes that have not reached another site are lost' out || fail "the removal does not warn" out
+step majority_serves 2 east
+
+for index in 4 5 6; do start_at_site "$index"; done
+"$toystore" wait --members 6 --at-most 120s >out 2>&1 || fail "the new members do not get their data" out
 eventually "$toystore" status --check
-grep -q ': 6 members,' out || fail "the lost members remain" out
 
 step arrived before
 step arrived alone east
-step majority_serves 2
+step majority_serves 3
 step serve after
 step coordinated_locally after
 echo "a lost site is replaced, and has all data again"

@@ -140,11 +140,12 @@ def majority_requests(node):
     }
 
 
-def majority_serves(count):
+def majority_serves(count, site="west"):
     """Sends each request that needs a majority. Only `count` of each kind have ever taken effect."""
-    replies = {name: send() for name, send in majority_requests(west[0]).items()}
+    node = sites[site][0]
+    replies = {name: send() for name, send in majority_requests(node).items()}
     expect([replies["INCR"], int(replies["an increment"][1]), replies["RPUSH"]], [int(count)] * 3, "the counts")
-    expect(json.loads(west[0].call("Scan", TableName="items", ConsistentRead=True))["Count"], int(count), "the items")
+    expect(json.loads(node.call("Scan", TableName="items", ConsistentRead=True))["Count"], int(count), "the items")
 
 
 def majority_refuses(timeout):
