@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# runs: release
+# runs: alone
 # One of two sites loses its three nodes and their disks. The other goes on. Once the lost members are removed, what
 # needs a majority works again, and three new nodes get all data. These are the steps of the guide.
 # shellcheck source=Tests/BlackBox/lib/redis.sh
