@@ -14,7 +14,7 @@ cd "$root" || exit 1
 
 documents=(Modules/Guides/{OperatorsGuide,Security,Backups,DynamoDB,ApplicationGuide,Concepts,MovingFromRedis}.md README.md
     Modules/Guides/{HTTP,HTTPRecipes,Redis,RedisRecipes,AtomicRedis,Exports,CommandLine,Settings,Overload,Caches}.md
-    Modules/Guides/{PartiQL,Streams,FirstSteps}.md)
+    Modules/Guides/{PartiQL,Streams,FirstSteps,Sites}.md)
 options=()
 [[ ${1-} == --transcript ]] && options=("$1") documents=("${2?which document?}")
 

@@ -34,11 +34,14 @@ import Testing
     }
 
     /// Returns a put that is prepared at 0, whose site has 0 to 2. The other site has 3 to 5.
-    private func localPut(unreachable: PositionSet = [], isSloppy: Bool) -> (PutCoordination, PutStep) {
+    private func localPut(unreachable: PositionSet = [], durable: QuorumSize? = nil, isSloppy: Bool) -> (
+        PutCoordination, PutStep
+    ) {
         let map = ReplicaMap(
             owners: [0, 1, 2], holders: [0, 1, 2], fallbacks: [], reachable: PositionSet(first: 6) - unreachable)
         var put = PutCoordination(
-            map: map, requirement: .write(.quorum, primaries: nil, durable: nil, map: map), isSloppy: isSloppy, own: 0)
+            map: map, requirement: .write(.quorum, primaries: nil, durable: durable, map: map), isSloppy: isSloppy,
+            own: 0)
         put.distant = [3, 4, 5]
         let step = put.begin()
         guard step.isEmpty else { return (put, step) }
@@ -61,6 +64,13 @@ import Testing
         (put, _) = localPut(isSloppy: true)
         #expect(put.acknowledge(3, isDurable: true) == PutStep())
         #expect(put.useFallbacks() == PutStep(reply: .written))
+    }
+
+    @Test func `beside a local quorum, DW counts the replicas of the site`() {
+        var (put, _) = localPut(durable: .all, isSloppy: false)
+        #expect(put.acknowledge(1, isDurable: true) == PutStep())
+        #expect(put.acknowledge(3, isDurable: true) == PutStep())
+        #expect(put.acknowledge(2, isDurable: true) == PutStep(reply: .written))
     }
 
     @Test func `a strict local write fails with its site, and does not wait for the others`() {

@@ -89,6 +89,9 @@ import VirtualDisk
         try store.commit()
         let write = ClientWrite(replicating: try #require(stored), token: Self.token, key: Self.key, generation: .first)
         #expect(store.prepare(.write(write), wall: 0) == .refused(.otherGeneration))
+        var local = ClientWrite(token: Self.token, key: Self.key, content: Self.value, seeing: .everythingHere)
+        local.stage = .informed(by: try #require(stored))
+        #expect(store.prepare(.write(local), wall: 0) == .refused(.otherGeneration))
     }
 
     @Test func `a clock that is ten seconds ahead does not go back`() throws {

@@ -1,10 +1,12 @@
 import AntiEntropy
 import Causality
 import Coordinator
+import Hashing
 import Histories
 import KeyQueries
 import Ring
 import StateMachines
+import Storage
 import Testing
 import WireFormat
 
@@ -104,7 +106,7 @@ import WireFormat
     }
 
     @Test func `a sloppy write uses a fallback of its site before the other site`() {
-        withSites([5, 3]) { sites in
+        withSites([5, 5]) { sites in
             let owners = sites.owners(of: Self.key, at: 0)
             for host in owners.prefix(2) { sites.world.end(host, by: .kill) }
             sites.cluster.run(for: 15_000)
@@ -114,6 +116,8 @@ import WireFormat
             #expect(sites.world.now - began < sites.trip)
             sites.cluster.run(for: 10)
             #expect(sites.hosts(at: 0).count { sites.copy(of: Self.key, at: $0) != nil } == 3)
+            sites.cluster.run(for: 50)
+            #expect(sites.hosts(at: 1).count { sites.copy(of: Self.key, at: $0) != nil } == 3)
         }
     }
 
@@ -148,15 +152,121 @@ import WireFormat
         }
     }
 
+    @Test func `a sloppy read asks the fallbacks of its site before the other site`() {
+        withSites([5, 5]) { sites in
+            let owners = sites.owners(of: Self.key, at: 0)
+            _ = sites.cluster.ask(Self.put(.local), of: owners[2].index)
+            sites.cluster.run(for: 1000)
+            for host in owners.prefix(2) { host.busyUntil = sites.world.now + FaultInjector.second }
+            let began = sites.world.now
+            #expect(failure(of: sites.cluster.ask(.get(GetRequest(key: Self.key)), of: owners[2].index)) == nil)
+            // The fallbacks have no copy, so it turns to the other site after a second fallback delay.
+            #expect(sites.world.now - began > 600 * FaultInjector.millisecond)
+            #expect(sites.world.now - began < 900 * FaultInjector.millisecond)
+        }
+    }
+
+    @Test func `a strict read of a key with an atomic write needs a majority of all owners`() {
+        withSites { sites in
+            _ = sites.cluster.ask(.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: Self.key)), of: 0)
+            sites.cluster.run(for: 1000)
+            let read = KeyRequest.get(GetRequest(key: Self.key, options: RequestOptions(sloppy: false)))
+            #expect(failure(of: sites.cluster.ask(read, of: 0)) == nil)
+            sites.cut(1)
+            #expect(failure(of: sites.cluster.ask(read, of: 0)) != nil)
+        }
+    }
+
+    @Test func `a strict write without a context is not applied if it cannot read its site`() {
+        withSites { sites in
+            let owners = sites.owners(of: Self.key, at: 0)
+            _ = sites.cluster.ask(Self.put(RequestOptions(write: .all)), of: 0)
+            sites.cut(1)
+            for host in owners.dropFirst() {
+                RecordDamage.flipValues(of: Self.key, at: host)
+                _ = sites.copy(of: Self.key, at: host)
+            }
+            let response = sites.cluster.ask(Self.put(RequestOptions(sloppy: false)), of: owners[0].index)
+            #expect(failure(of: response)?.outcome == .notApplied)
+        }
+    }
+
+    @Test func `a forwarded write is given back if its partition moves while it reads its site`() throws {
+        func view(members: UInt64) throws -> ClusterView {
+            let records = (1...members).map {
+                Member(
+                    id: NodeID(high: 0, low: $0), name: "\($0)", host: "h", port: 1, zone: $0 <= 3 ? "a" : "b",
+                    state: .up, holdings: .all(of: 16), softwareVersion: Member.ownSoftwareVersion)
+            }
+            let ring = HashRing(
+                Membership(records), configuration: try #require(RingConfiguration(partitions: 16, replicas: 6)))
+            return ClusterView(ring: ring, own: records[0].id, unreachable: [])
+        }
+        var shard = RequestShard(configuration: ShardConfiguration(), view: try view(members: 6))
+        func handle(_ event: RequestEvent) -> [RequestEffect] {
+            var effects = Effects<RequestEffect>()
+            shard.handle(event, at: .zero, into: &effects)
+            return effects.takeAll()
+        }
+        let plan = ReplicaPlan(
+            view: shard.view, token: shard.view.ring.tokenSpace.token(of: Self.key), down: DownNodes())
+        let put = PutRequest(key: Self.key, content: .tombstone, options: .local)
+        let reads = handle(
+            .replicaRequest(.coordinate(.plain(put), view: plan.placement, lease: nil), from: .client(1)))
+        _ = handle(.viewChanged(try view(members: 5)))
+        var effects: [RequestEffect] = []
+        for read in reads {
+            if case .load(let call, _, _, _) = read { effects += handle(.loaded(call, .success(nil))) }
+            if case .send(_, _, let call) = read { effects += handle(.replicaResponse(call, .copy(nil))) }
+        }
+        guard effects.count == 1, case .answerPeer(.differentView, _) = effects[0] else {
+            Issue.record("the write goes on with \(effects)")
+            return
+        }
+    }
+
+    @Test func `a site serves strict requests in a cut with a member that has not caught up`() {
+        let sites = SiteCluster(sizes: [3, 3], seed: 1) { ($0.isLocalByDefault, $0.trustsDisks) = (true, false) }
+        let violation = sites.play { () throws(Violation) in
+            sites.cut(1)
+            sites.world.end(sites.world.hosts[1], by: .kill)
+            try sites.cluster.restart(sites.world.hosts[1])
+            sites.world.end(sites.world.hosts[2], by: .kill)
+            sites.cluster.run(for: 15_000)
+            #expect(failure(of: sites.cluster.ask(Self.put(RequestOptions(sloppy: false)), of: 0)) == nil)
+        }
+        #expect(violation == nil)
+    }
+
+    @Test func `lost records count as restored only with the copies of their site`() {
+        withSites { sites in
+            let (hosts, written) = (sites.world.hosts, WrittenKeys(in: sites.cluster))
+            for _ in 0..<60 { written.write(1, RequestOptions(write: .all)) }
+            for host in hosts.prefix(2) { sites.world.end(host, by: .kill) }
+            var generator = SeededGenerator(seed: 1)
+            RecordDamage(.zeroedSector, at: hosts[0], near: "written-3", using: &generator)?.apply()
+            try sites.cluster.restart(hosts[0])
+            sites.cluster.run(for: 20_000)
+            #expect(hosts[0].node?.reader.mayLackRecords == true)
+            try sites.cluster.restart(hosts[1])
+            sites.cluster.run(for: 20_000)
+            #expect(hosts[0].node?.reader.mayLackRecords == false)
+        }
+    }
+
     @Test(arguments: [0, 4]) func `without an owner in its zone or without zones, it is the usual majority`(zones: Int)
-        throws
     {
-        let cluster = try VirtualCluster.resting(4) { $0.zones = zones }
-        let owners = try cluster.owners(of: "key")
-        let other = try #require((0..<4).first { !owners.contains($0) })
-        let view = try #require(cluster.hosts[other].node).view
-        let token = view.ring.tokenSpace.token(of: Self.key)
-        let plan = ReplicaPlan(view: view, token: token, down: DownNodes(), isLocal: true)
-        #expect(!plan.isLocal && plan.map.owners.count == 3)
+        var options = WorldOptions(ring: RingConfiguration(partitions: 16, replicas: 3) ?? .standard)
+        (options.zones, options.isLocalByDefault) = (zones, true)
+        let violation = ScriptedCluster(options: options, seed: 1).play(nodes: 4) { cluster in
+            let owners = ScriptedKey("key", in: cluster).owners
+            let other = cluster.world.hosts.firstIndex { host in !owners.contains { $0 === host } } ?? 0
+            let put = Self.put(RequestOptions(sloppy: false))
+            cluster.world.end(owners[2], by: .kill)
+            #expect(failure(of: cluster.ask(put, of: other)) == nil)
+            cluster.world.end(owners[1], by: .kill)
+            #expect(failure(of: cluster.ask(put, of: other)) != nil)
+        }
+        #expect(violation == nil)
     }
 }

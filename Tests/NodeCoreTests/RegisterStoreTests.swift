@@ -58,6 +58,23 @@ import VirtualDisk
         #expect(try IdentityFile.open(in: "data", on: image)?.identity.hasRegisters == true)
     }
 
+    @Test func `a local write does not issue the dot of a vote again that its site's copy has displaced`() throws {
+        let displaced = try voteForDelete(in: 1)
+        var (other, state, vote) = (Object(promising: ballot(2)), Object(), Vote())
+        let actor = ActorID(node: NodeID(high: 9, low: 9), epoch: 1)
+        state.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
+        vote.advance(to: state)
+        vote.position = Vote.Position(ballot(2))
+        other.cast(vote)
+        var write = ClientWrite(token: token, key: key, content: .tombstone, seeing: .everythingHere)
+        write.stage = .informed(by: other)
+        guard case .written(_, let dot) = store.prepare(.write(write), wall: 1) else {
+            Issue.record("the write is refused")
+            return
+        }
+        #expect(dot != displaced)
+    }
+
     @Test func `a repair brings a promise, although it has no write`() throws {
         try voteForDelete(in: 1)
         try perform(.merge(token: token, key: key, object: Object(promising: ballot(2))))

@@ -95,7 +95,8 @@ final class SiteClients {
         for (client, call) in calls.enumerated() {
             guard let call, call.origin.began + 2 * Self.timeout < world.now else { continue }
             calls[client] = nil
-            if call.demand != .nothing { throw Violation(.answeredInTime, "a request has no response") }
+            if call.host.ended < call.origin.began { throw Violation(.answeredInTime, "a request has no response") }
+            if case .write(let key, let write) = call.task { key.end(write) }
         }
     }
 
@@ -206,6 +207,8 @@ final class SiteClients {
             try key.acknowledge(write, as: dot)
         case (.write(let key, let write), .failed(let failure)) where failure.outcome == .notApplied:
             try key.refuse(write)
+        case (.write(let key, let write), .failed):
+            key.end(write)
         case (.read(let key, let wanted, let thenWrites), .found),
             (.read(let key, let wanted, let thenWrites), .absent):
             let object: Object = if case .found(let object) = response { object } else { Object() }

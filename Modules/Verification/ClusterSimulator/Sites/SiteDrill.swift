@@ -35,6 +35,7 @@ final class SiteDrill {
             ($0.isLocalByDefault, $0.trustsDisks) = (generator.chance(1, in: 2), generator.chance(1, in: 2))
             ($0.isHedging, $0.isAsynchronous) = (generator.chance(3, in: 4), generator.chance(1, in: 2))
             $0.repair.period = hasCrashes ? .seconds(30) : nil
+            if !hasCrashes { $0.evictAfter = .seconds(10) }
             $0.reaping.period = generator.chance(1, in: 2) ? .seconds(4) : nil
             if generator.chance(1, in: 4) { $0.hintLimit = 8 }
         }
@@ -59,6 +60,7 @@ final class SiteDrill {
             try runAtLocalSpeed(for: 10_000)
             if hasCrashes, generator.chance(1, in: 3) { try loseSite() }
             try recover()
+            try sites.checkMembers()
             clients.noteReaping()
             for history in clients.histories {
                 let owner: SimulatedHost = sites.owners(of: history.key, at: 0)[0]

@@ -85,9 +85,13 @@ final class SiteHistory {
     func acknowledge(_ write: Write, as dot: Dot) throws(Violation) {
         try note(dot, of: write)
         write.isAcknowledged = true
-        // A proposer can take up an atomic write again.
-        if write.origin.scope != .atomic { write.ended = sites.world.now }
+        end(write)
         if let circle = write.origin.circle { settled[circle, default: CausalContext()].insert(dot) }
+    }
+
+    /// Notes that a write has its response, whatever that says. A proposer can still take up an atomic write.
+    func end(_ write: Write) {
+        if write.origin.scope != .atomic { write.ended = sites.world.now }
     }
 
     func refuse(_ write: Write) throws(Violation) {

@@ -138,7 +138,8 @@ struct ForwardWork {
     /// Sends the write to the coordinator, and returns the time of the alarm.
     ///
     /// The timeout is a little less than the remaining time, so that the response arrives before the deadline. The
-    /// write takes this node's default W along, because the coordinator may have another.
+    /// write takes its W along, because the coordinator may have another default. If this node's zone has no owner, that
+    /// is the usual majority, and not a local quorum of the coordinator's zone.
     ///
     /// - Parameter lateCount: How often this coordinator has rejected the write because its lease had ended. Each time,
     ///   the lease is four times as long.
@@ -157,7 +158,7 @@ struct ForwardWork {
         let left: Int64 = now.nanoseconds(to: put.deadline)
         let request: WriteRequest = put.request.forwarded(
             timeout: max(left - min(left / 10, 50_000_000), 1_000_000),
-            defaultWrite: context.configuration.write.clamped)
+            write: plan.isLocal ? .local : .size(put.size(context.configuration).clamped))
         let call: CallID = CallID(.forwards, slot, position: current)
         context.emit(.send(.coordinate(request, view: plan.placement, lease: lease), to: node, call: call))
         return lease == nil ? put.deadline : context.fallbackTime(before: put.deadline)
@@ -165,11 +166,10 @@ struct ForwardWork {
 }
 
 extension WriteRequest {
-    fileprivate func forwarded(timeout: Int64, defaultWrite: QuorumSize) -> WriteRequest {
+    fileprivate func forwarded(timeout: Int64, write: QuorumLevel) -> WriteRequest {
         switch self {
         case .plain(var request):
-            request.options.timeout = timeout
-            if !request.options.writesLocally { request.options.write = request.options.write ?? defaultWrite }
+            (request.options.timeout, request.options.writeLevel) = (timeout, write)
             return .plain(request)
         case .atomic(var command):
             command.timeout = timeout

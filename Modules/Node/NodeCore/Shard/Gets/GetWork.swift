@@ -13,6 +13,8 @@ enum GetAlarm {
     case hedge
     /// Ask fallbacks in place of the holders that have not answered. During a write-back, send them the result.
     case fallback
+    /// Begin again with the holders of all sites: a sloppy local read has too few answers, also from its fallbacks.
+    case otherSites
     /// Begin again: a replica had a different view of the partition, and no new view has arrived since.
     case restart
     /// Repair the stale replicas that have answered, and end: the client has its reply, and the others are too slow.
@@ -82,7 +84,8 @@ struct GetWork {
         if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key), !read.recipient.isLocalPut {
             coordination.writeBackIfHealthy()
         }
-        registers = RegisterWatch(of: request, needing: requirement, in: plan.map, plan.view.standing)
+        registers = RegisterWatch(
+            of: request, needing: requirement, in: plan.map, isLocal: plan.isLocal, plan.view.standing)
         fallbackTime = min(read.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
     }
 

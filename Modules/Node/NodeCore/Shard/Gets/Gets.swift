@@ -191,15 +191,21 @@ struct Gets {
                 context.emit(.observe(.hedged))
                 advance(slot, &context) { $0.coordination.hedge() }
             case .fallback:
-                if !work.coordination.hasReplied, !work.coordination.isWritingBack, let wider = work.beyondSite {
-                    works.remove(slot)
-                    context.refer(.read(wider))
-                    continue
-                }
-                works.setAlarm(.deadline, at: work.read.deadline, of: slot)
                 works.change(slot) { $0.offerFallbacks(down: context.down) }
+                if work.beyondSite == nil {
+                    works.setAlarm(.deadline, at: work.read.deadline, of: slot)
+                } else {
+                    let hasFallbacks: Bool = works.read(slot) { !$0.plan.fallbacks.isEmpty } == true
+                    let time: Instant = hasFallbacks ? context.fallbackTime(before: work.read.deadline) : context.now
+                    works.setAlarm(.otherSites, at: time, of: slot)
+                }
                 advance(slot, &context) { $0.coordination.useFallbacks() }
                 releaseDeferredCopies(of: slot, &context)
+            case .otherSites:
+                works.setAlarm(.deadline, at: work.read.deadline, of: slot)
+                guard !work.coordination.isWritingBack, let wider = work.beyondSite else { continue }
+                works.remove(slot)
+                context.refer(.read(wider))
             case .restart:
                 restart(slot, work, &context)
             case .repair, .deadline:

@@ -19,13 +19,18 @@ struct RegisterWatch {
     private var isDiscarding: Bool
 
     /// Returns `nil` unless the read has to be in that order: it is strict and of a majority, or strict for registers.
-    init?(of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap, _ standing: Standing) {
+    ///
+    /// A local read can miss an atomic write anyway, so it never needs every holder. In a cut, no replica could catch up.
+    init?(
+        of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap, isLocal: Bool = false,
+        _ standing: Standing
+    ) {
         guard request.followsRegisters, !PlantedBug.unsettledReadIsAnswered.isPlanted else { return nil }
         let isOfMajority = requirement.holders >= QuorumRequirement.read(.quorum, primaries: nil, map: map).holders
         guard isOfMajority || request.isStrictForRegisters else { return nil }
         mayDefer = isOfMajority && (map.holders - map.reachable).isEmpty
         needsEveryHolder =
-            standing.waitsForEveryHolder && isOfMajority && !request.options.sloppy
+            standing.waitsForEveryHolder && isOfMajority && !request.options.sloppy && !isLocal
             && requirement.holders < map.holders.count
         isDiscarding = needsEveryHolder && !mayDefer
     }

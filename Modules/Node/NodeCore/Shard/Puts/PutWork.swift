@@ -90,13 +90,14 @@ struct PutWork {
     }
 
     /// Returns the read of the other replicas for a write whose own copy is damaged. That copy has counted for usual
-    /// quorums too, so a local write asks the holders of all sites, as far as they can be reached.
+    /// quorums too, so a local write asks a majority of all sites, or as many as it can reach.
     func readOfOthers(as slot: SlotID, _ context: borrowing ShardContext) -> Read {
         var request: GetRequest = GetRequest(key: put.key)
         if plan.isLocal {
             let whole: ReplicaMap = plan.wholeMap
             let others: Int = ((whole.owners & whole.holders & whole.reachable) - PositionSet(own)).count
-            request.options.read = .count(UInt8(max(others, 1)))
+            request.options.read = .count(
+                UInt8(max(min(others, QuorumSize.quorum.resolved(owners: whole.owners.count)), 1)))
         }
         let end: Instant = context.now.advanced(byNanoseconds: 2 * context.configuration.fallbackDelay)
         return Read(request, for: .damagedPut(slot, put.caller), began: context.now, deadline: min(put.deadline, end))
