@@ -40,7 +40,8 @@ groups:
       - alert: ToystoreQuorumLost
         expr: >
           toystore_node_has_quorum == 0
-          unless on (job, instance) (toystore_site_reachable == 0 and on (job, instance) toystore_node_has_local_quorum == 1)
+          unless on (job, instance)
+          (toystore_site_reachable == 0 and on (job, instance) toystore_node_has_local_quorum == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
