@@ -2,6 +2,7 @@
 # runs: release
 # At nodes with --read local --write local, the commands for many keys do not take one site for the whole cluster. And
 # with a member of release 0.7, each tool refuses local quorums, and names that member.
+# shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 version=0.7
 # shellcheck source=Tests/BlackBox/lib/earlier.sh
