@@ -6,6 +6,7 @@
 #   dashboard.sh --screenshots   takes the pictures of the overview again; PROGRAMS should be optimized
 #   dashboard.sh --pictures      takes those of keys and tables
 #   dashboard.sh --measure       prints the time to the first paint, and the CPU time that five open pages cost a node
+#                                of an idle cluster of three. Each page has an empty cache, and the times are medians
 source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
 venv=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/.build/venv-dashboard
 require_packages chromium-headless-shell python3-venv || exit 1
