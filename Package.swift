@@ -398,7 +398,11 @@ let package = Package(
             ]),
         module(
             "ClusterLoadGenerator", in: "Verification",
-            ["StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix, logging, histogram]),
+            [
+                "StateMachines", "Hashing", "Causality", "Coordinator", "KeyQueries", "WireFormat", "RPC", nioCore,
+                nioPosix,
+                logging, histogram,
+            ]),
         tests(
             "ClusterLoadGenerator",
             [
@@ -644,7 +648,7 @@ let package = Package(
             "toystore-bench", in: "Executables/toystore-bench",
             [
                 "StateMachines", "Hashing", "Ring", "Coordinator", "Storage", "ClusterLoadGenerator", "NodeRuntime",
-                "ProcessOutput", "ClusterClient",
+                "ProcessOutput", "ClusterClient", "WireFormat",
                 nioCore, logging,
                 argumentParser,
             ]),

@@ -26,6 +26,7 @@ struct TimeArgument: Equatable, CustomStringConvertible {
 
 // These protocols and types belong to modules of this package, so nobody else can add the same conformances.
 extension OperationMix: ExpressibleByArgument {}
+extension OperationMix.Workload: ExpressibleByArgument {}
 extension LoadPlan.Write: ExpressibleByArgument {}
 extension QuorumLevel: ExpressibleByArgument {}
 extension ServerConfiguration.Engine: ExpressibleByArgument {}

@@ -8,6 +8,7 @@ import NodeRuntime
 import ProcessOutput
 import StateMachines
 import Storage
+import WireFormat
 
 /// Measures puts and gets on a cluster.
 struct LoadCommand: AsyncParsableCommand {
@@ -18,7 +19,9 @@ struct LoadCommand: AsyncParsableCommand {
             Without --target, nodes are started in this process, with their data in temporary folders. \
             In a closed loop, each answer is followed by the next request. With --rate the loop is open: requests start \
             on schedule, and latency is measured from the time at which a request should have started, so that a \
-            stalled cluster does not get fewer requests and look better. Ctrl-C ends the measurement early.
+            stalled cluster does not get fewer requests and look better. Ctrl-C ends the measurement early. \
+            Each value that is read is checked. A wrong one fails the command, and so does a missing or an old one if \
+            the quorums promise otherwise.
             """)
 
     @Option(help: ArgumentHelp("A node of a running cluster to measure; may be repeated.", valueName: "host:port"))
@@ -30,6 +33,7 @@ struct LoadCommand: AsyncParsableCommand {
     var tokenFile: String?
     @Option(name: .customLong("tls-ca"), help: ArgumentHelp("With a token: the CA of the nodes.", valueName: "file"))
     var authorityFile: String?
+    @Flag(help: "With --target: delete the keys of the load afterwards.") var removeKeys: Bool = false
 
     @OptionGroup(title: "Load") var load: LoadOptions
     @OptionGroup(title: "Nodes in this process") var nodes: NodeOptions
@@ -39,6 +43,10 @@ struct LoadCommand: AsyncParsableCommand {
         if let failure = plan(targets: [Endpoint(host: "localhost")]).failure {
             throw ValidationError(failure.description)
         }
+        guard load.workload == nil || load.shares == nil && load.write == .put else {
+            throw ValidationError("--workload has its own requests: omit --mix and --write")
+        }
+        guard !target.isEmpty || !removeKeys else { throw ValidationError("--remove-keys needs --target") }
         guard (1...64).contains(nodes.count) else { throw ValidationError("--nodes must be 1 to 64") }
         guard (1...64).contains(nodes.loops ?? 1) else { throw ValidationError("--loops must be 1 to 64") }
         guard !target.isEmpty || secretFile == nil && tokenFile == nil && authorityFile == nil else {
@@ -59,10 +67,12 @@ struct LoadCommand: AsyncParsableCommand {
             load.rate.map { .open(rate: $0, limit: load.inFlight ?? 4096) } ?? .closed(inFlight: load.inFlight ?? 16)
         plan.mix = load.mix
         plan.write = load.write
+        plan.skew = load.skew ?? (load.workload == nil ? 0 : OperationMix.Workload.skew)
         plan.keys = load.keys ?? 100_000
         plan.writingLimit = load.keys == nil ? .seconds(15) : nil
         plan.valueByteCount = load.valueSize
         plan.options = Coordinator.RequestOptions(readLevel: load.r, writeLevel: load.w)
+        plan.options.sloppy = !load.strict
         plan.warmup = load.warmup.duration
         plan.duration = load.duration.duration
         plan.seed = load.seed
@@ -101,24 +111,26 @@ struct LoadCommand: AsyncParsableCommand {
         )
     {
         var plan = plan
+        var login: ClientLogin?
         if cluster == nil {
-            let login = try ClientLogin(
+            login = try ClientLogin(
                 secretFile: secretFile, tokenFile: tokenFile, authorityFile: authorityFile,
                 environment: ProcessInfo.processInfo.environment)
-            (plan.encryption, plan.token) = (login.tls?.encryption, login.token)
-            if plan.options.namesLocalQuorum { try await checkLocalQuorums(at: plan.targets, as: login) }
         }
+        if let login { (plan.encryption, plan.token) = (login.tls?.encryption, login.token) }
+        let table: RoutingTable? = try await survey(for: plan, as: login)
+        if load.route { plan.routes = table }
         let run = try await LoadRun.open(plan, logger: logger)
         let interruption = given ?? Interruption()
         interruption.perform { run.stop() }
         defer { if given == nil { interruption.end() } }
         let progress = ProgressLine(run)
-        var unwritten = 0
+        var written: LoadTally = LoadTally()
         var omitted: Int?
-        if plan.mix.gets > 0, !load.noPreload, !interruption.hasHappened {
+        if plan.mix.reads, !load.noPreload, !interruption.hasHappened {
             let limit = plan.writingLimit.map { " for at most \(TimeArgument($0))" } ?? ""
             let writing = await progress.during("writing \(plan.keys) keys\(limit)") { await run.writeAllKeys() }
-            unwritten = writing.tally.failures
+            written = writing.tally
             // Gets of absent keys are cheaper, and would flatter the result.
             if plan.writingLimit != nil, let firstUnsent = writing.firstUnsentKey {
                 let kept = max(1, firstUnsent)
@@ -130,27 +142,52 @@ struct LoadCommand: AsyncParsableCommand {
         if !interruption.hasHappened {
             result = await progress.during("measuring") { [keys = plan.keys] in await run.measure(keys: keys) }
         }
+        // Some of the omitted keys were sent too.
+        var left: Int = max(run.keyCount, plan.keys + (omitted ?? 0))
+        if load.noPreload, plan.mix.operations.allSatisfy({ $0 == .get }) { left = 0 }
+        if removeKeys {
+            let deletion: LoadResult = await progress.during("deleting \(left) keys") { [left] in
+                await run.deleteKeys(left)
+            }
+            if deletion.tally.failures == 0, deletion.firstUnsentKey == nil { left = 0 }
+        }
         interruption.perform {}
         await run.close()
         if interruption.hasHappened, result.tally.answeredInTime == 0, result.tally.failures == 0 {
             throw LoadReport.Flaw(description: "interrupted before anything was measured")
         }
-        let report = LoadReport(
+        var report = LoadReport(
             result, plan: plan,
             cluster: cluster?.description ?? target.map(\.description).joined(separator: ", "),
-            isOwnCluster: cluster != nil, unwrittenKeys: unwritten, omittedKeys: omitted)
+            isOwnCluster: cluster != nil, unwrittenKeys: written.failures, omittedKeys: omitted)
+        if cluster == nil { report.keysLeft = left }
+        report.readsMustBeCurrent = table.map { table in
+            QuorumPromise(
+                options: plan.options, members: table.nodes.count,
+                replicas: table.replicas(of: RequestMaker.key(0)).count, hasLocalDefaults: result.hasLocalDefaults,
+                hasSeenTrouble: written.hasSeenTrouble || result.tally.hasSeenTrouble
+            ).holds
+        }
         return (report, result.tally)
     }
 
-    /// Throws if a member has to be upgraded first. The load would only count its refusals.
-    private func checkLocalQuorums(at targets: [Endpoint], as login: ClientLogin) async throws {
+    /// Returns the routing table, or `nil` if no target sends one. The load reports targets that do not answer.
+    ///
+    /// Throws if the load needs a table, or local quorums that a member lacks. It would only count its refusals.
+    private func survey(for plan: LoadPlan, as login: ClientLogin?) async throws -> RoutingTable? {
         var configuration: ClientConfiguration = ClientConfiguration()
-        (configuration.tls, configuration.credential) = (login.tls, login.token)
-        let client: ToystoreClient = try ToystoreClient(nodes: targets, configuration: configuration)
-        // If no target answers, the load reports that.
-        let refusal: String? = try? await client.refusalOfLocalQuorums()
+        if let login { (configuration.tls, configuration.credential) = (login.tls, login.token) }
+        let client: ToystoreClient = try ToystoreClient(nodes: plan.targets, configuration: configuration)
+        var (table, refusal): (RoutingTable?, String?) = (nil, nil)
+        do throws(ClientFailure) {
+            if plan.options.namesLocalQuorum { refusal = try await client.refusalOfLocalQuorums() }
+            if load.route || plan.mix.reads { table = try await client.routingTable() }
+        } catch {
+            if load.route { refusal = refusal ?? "--route needs the routing table: \(error)" }
+        }
         await client.close()
         if let refusal { throw LoadReport.Flaw(description: refusal) }
+        return table
     }
 }
 
@@ -163,12 +200,23 @@ struct LoadOptions: ParsableArguments {
     @Option(help: "Requests in flight on each connection; with --rate, the limit. (default: 16; 4096 with --rate)")
     var inFlight: Int?
     @Option(help: "Open loop: the number of requests to start each second.") var rate: Int?
-    @Option(help: ArgumentHelp("put, get, or the shares of puts and gets.", valueName: "put|get|P/G"))
-    var mix = OperationMix.even
+    @Option(help: "One of YCSB's core workloads, with its requests, its skew and its size of a value.")
+    var workload: OperationMix.Workload?
+    @Option(
+        name: .customLong("mix"),
+        help: ArgumentHelp("put, get, or the shares of puts and gets. (default: 50/50)", valueName: "put|get|P/G"))
+    var shares: OperationMix?
     @Option(help: "What the puts are. The atomic operations need --mix put.") var write = LoadPlan.Write.put
-    @Option(help: "Size of a value in bytes.") var valueSize = 100
-    @Option(help: "Number of keys; all are equally likely. (default: 100000; with gets, at most those written in 15 s)")
+    @Option(
+        name: .customLong("value-size"),
+        help: ArgumentHelp("Size of a value in bytes. (default: 100; 1000 with --workload)", valueName: "value-size"))
+    var givenValueSize: Int?
+    @Option(help: "Number of keys. (default: 100000; with gets, at most those written in 15 s)")
     var keys: Int?
+    @Option(help: "Zipf's exponent for the popularity of keys. (default: 0, all alike; 0.99 with --workload)")
+    var skew: Double?
+    @Flag(help: "Send each request to its key's first owner, as the Swift client does.") var route: Bool = false
+    @Flag(help: "Do not use fallbacks for unreachable owners.") var strict: Bool = false
     @Option(
         help: ArgumentHelp(
             "Replicas that must answer a get: a number, quorum, local, all or one. (default: the node's)",
@@ -179,6 +227,9 @@ struct LoadOptions: ParsableArguments {
     @Option(help: "Event loops of the load generator.") var threads = 1
     @Option(help: "Seed for the random choice of keys and operations.") var seed: UInt64 = 1
     @Flag(help: "Do not write every key once before measuring gets.") var noPreload = false
+
+    var mix: OperationMix { workload.map(OperationMix.init(_:)) ?? shares ?? .even }
+    var valueSize: Int { givenValueSize ?? (workload == nil ? 100 : OperationMix.Workload.valueByteCount) }
 }
 
 /// The nodes to start in this process.

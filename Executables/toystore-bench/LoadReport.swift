@@ -6,7 +6,7 @@ import StateMachines
 
 /// The result of a load, as text and as JSON.
 struct LoadReport: Codable {
-    /// The results of puts or of gets.
+    /// The results of one kind of request.
     struct Operation: Codable {
         let name: String
         /// Answers to requests that started during the measurement.
@@ -50,6 +50,14 @@ struct LoadReport: Codable {
     let nodesInProcess: Bool
     /// The nodes that no longer answered at the end.
     let lostNodes: [String]
+    /// What has ended in each second.
+    let timeline: [LoadTimeline.Second]?
+    /// What the reads have got that they should not have.
+    let faults: ReadFaults?
+    /// Whether the quorums promise that no value is missing or old.
+    var readsMustBeCurrent: Bool?
+    /// The number of keys that a run with `--target` may have left in the cluster.
+    var keysLeft: Int?
 
     /// Why the figures do not describe a working cluster.
     struct Flaw: Error, Equatable, CustomStringConvertible {
@@ -64,9 +72,10 @@ struct LoadReport: Codable {
         load = Self.describe(plan)
         machine = .current
         seconds = Double(result.window) / 1e9
-        operations = [(plan.write.rawValue, tally.puts, plan.mix.puts), ("get", tally.gets, plan.mix.gets)].compactMap {
-            name, operation, share in
-            guard share > 0 else { return nil }
+        operations = plan.mix.operations.map { kind in
+            let (name, operation): (String, OperationTally) = (
+                kind == .put ? plan.write.rawValue : kind.rawValue, tally[kind]
+            )
             let failures = LoadFailureKind.allCases.map { ($0.rawValue, operation.failures($0)) }.filter { $0.1 > 0 }
             return Operation(
                 name: name, operations: operation.latencies.count, perSecond: result.rate(of: operation),
@@ -89,10 +98,19 @@ struct LoadReport: Codable {
         generatorMicrosecondsPerOperation = answers > 0 ? Double(result.generatorTime) / 1000 / answers : nil
         nodesInProcess = isOwnCluster
         lostNodes = result.lostTargets.map(\.description).sorted()
+        (timeline, faults) = (tally.timeline.seconds(within: result.window), tally.faults)
     }
 
     /// The reason for the command to fail. Single failed requests are not a reason.
     var flaw: Flaw? {
+        if let faults, faults.wrong > 0 {
+            return Flaw(description: "reads have got wrong values: \(Self.describe(faults))")
+        }
+        if let faults, faults != ReadFaults(), readsMustBeCurrent == true {
+            return Flaw(
+                description: "reads have missed acknowledged writes: \(Self.describe(faults)); if the nodes' --read "
+                    + "and --write are less than majorities, give --r and --w")
+        }
         if operations.allSatisfy({ $0.operations == 0 }) {
             return Flaw(description: "no request was answered")
         }
@@ -103,13 +121,18 @@ struct LoadReport: Codable {
         return Flaw(description: "\(lostNodes.joined(separator: ", ")) no longer answered at the end")
     }
 
+    private static func describe(_ faults: ReadFaults) -> String {
+        [(faults.wrong, "wrong"), (faults.missing, "missing"), (faults.old, "old")]
+            .map { "\(NumberText.grouped($0.0)) \($0.1)" }.joined(separator: ", ")
+    }
+
     /// Describes the load in words.
     static func describe(_ plan: LoadPlan) -> String {
         let pace =
             switch plan.pace {
-            case .closed(let inFlight): "closed loop, \(plan.connections) connections × \(inFlight) in flight"
+            case .closed(let inFlight): "closed loop, \(plan.connectionCount) connections × \(inFlight) in flight"
             case .open(let rate, _):
-                "open loop, \(NumberText.grouped(rate)) requests/s on \(plan.connections) connections"
+                "open loop, \(NumberText.grouped(rate)) requests/s on \(plan.connectionCount) connections"
             }
         let quorums = [plan.options.readLevel.map { "R \($0)" }, plan.options.writeLevel.map { "W \($0)" }].compactMap {
             $0
@@ -118,8 +141,9 @@ struct LoadReport: Codable {
             ([
                 pace, plan.write == .put ? "\(plan.mix)" : plan.write.rawValue,
                 "values of \(NumberText.grouped(plan.valueByteCount)) bytes",
-                "\(NumberText.grouped(plan.keys)) keys",
-            ] + (quorums.isEmpty ? ["default R and W"] : quorums)).joined(separator: ", ")
+                "\(NumberText.grouped(plan.keys)) keys" + (plan.skew > 0 ? " with a skew of \(plan.skew)" : ""),
+            ] + (quorums.isEmpty ? ["default R and W"] : quorums) + (plan.options.sloppy ? [] : ["strict"])
+            + (plan.routes == nil ? [] : ["routed"])).joined(separator: ", ")
     }
 
     /// The report as JSON, with a newline at its end.
@@ -148,6 +172,12 @@ struct LoadReport: Codable {
             ("cluster", cluster), ("load", load), ("machine", "\(machine.cores) cores, \(machine.model)"),
             ("measured", "\(Figure.fixed(seconds, digits: 1)) s"),
         ]
+        notes += TimelineChart(seconds: timeline ?? []).notes
+        if let faults, operations.contains(where: { ["get", "scan"].contains($0.name) }) {
+            let excuse: String =
+                faults != ReadFaults() && readsMustBeCurrent == false ? "; the quorums allow the last two" : ""
+            notes.append(("values read", Self.describe(faults) + excuse))
+        }
         for operation in operations where !operation.failures.isEmpty {
             let kinds = operation.failures.sorted { $0.key < $1.key }.map {
                 "\($0.key) \(NumberText.grouped($0.value))"
@@ -181,6 +211,15 @@ struct LoadReport: Codable {
         if let omittedKeys {
             let count = NumberText.grouped(omittedKeys)
             notes.append(("left out", "\(count) more keys were not written in time; --keys lifts the time limit"))
+        }
+        if let keysLeft, keysLeft > 0 {
+            let (first, last) = (RequestMaker.key(0), RequestMaker.key(keysLeft - 1))
+            notes.append(
+                (
+                    "keys left",
+                    "\(String(buffer: first)) to \(String(buffer: last)); --remove-keys deletes them after a run, "
+                        + "and toystore delete --prefix \(RequestMaker.prefix) now"
+                ))
         }
         if let each = cpuMicrosecondsPerOperation, let own = generatorMicrosecondsPerOperation {
             let share =

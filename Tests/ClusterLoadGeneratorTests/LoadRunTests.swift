@@ -41,6 +41,26 @@ struct LoadRunTests {
         }
     }
 
+    @Test func `the keys that a node has acknowledged and does not find are missing`() async throws {
+        try await withLoad(.proper) {
+            ($0.keys, $0.mix, $0.duration) = (10, .getOnly, .seconds(3600))
+        } _: { run, node in
+            _ = await run.writeAllKeys()
+            let tally = try await run.measure(until: node, hasReceived: 100).tally
+            #expect(tally.faults == ReadFaults(missing: node.requests - 10))
+        }
+    }
+
+    @Test func `the timeline has the seconds of a stall, also at its end`() {
+        var timeline = LoadTimeline()
+        for (time, latency) in [(100, 5000), (200, 9000), (2_100_000_000, nil)] as [(Int64, Int64?)] {
+            timeline.count(at: time, latency: latency)
+        }
+        let seconds = timeline.seconds(within: 3_999_000_000)
+        #expect(seconds.map(\.operations) == [2, 0, 0, 0] && seconds.map(\.failures) == [0, 0, 1, 0])
+        #expect(seconds[0].maxLatency == 9)
+    }
+
     @Test("An open loop sends requests at its rate")
     func openLoop() async throws {
         try await withLoad(.proper) {

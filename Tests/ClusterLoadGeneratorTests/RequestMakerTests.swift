@@ -16,12 +16,14 @@ struct RequestMakerTests {
     }()
 
     func maker(_ keys: RequestMaker.Keys, _ mix: OperationMix, seed: UInt64 = 1) -> RequestMaker {
-        RequestMaker(plan, keys: keys, mix: mix, generator: SeededGenerator(seed: seed))
+        RequestMaker(
+            plan, keys: keys, mix: mix, ledger: WriteLedger(keys: 20, valueByteCount: 13),
+            generator: SeededGenerator(seed: seed))
     }
 
     func request(_ maker: RequestMaker) throws -> KeyRequest {
-        var buffer = ByteBuffer()
-        maker.encode(into: &buffer)
+        var (buffer, maker) = (ByteBuffer(), maker)
+        maker.encode(maker.current, into: &buffer)
         return try KeyRequest(decoding: &buffer)
     }
 
@@ -50,18 +52,18 @@ struct RequestMakerTests {
         for _ in 0..<50 {
             _ = maker.draw()
             maker.sent()
-            kinds.insert(maker.isPut)
+            kinds.insert(maker.current.isPut)
             switch try request(maker) {
             case .atomic:
                 Issue.record("an atomic operation")
             case .get(let get):
-                #expect(!maker.isPut && get.options == plan.options)
+                #expect(!maker.current.isPut && get.options == plan.options)
             case .put(let put):
                 guard case .value(let value, _) = put.content else {
                     Issue.record("a put without a value")
                     return
                 }
-                #expect(maker.isPut && put.options == plan.options && value.readableBytes == 13)
+                #expect(maker.current.isPut && put.options == plan.options && value.readableBytes == 13)
             }
             #expect(try request(maker).key.readableBytes == RequestMaker.keyByteCount)
         }
@@ -73,7 +75,9 @@ struct RequestMakerTests {
         var plan = LoadPlan(targets: [Endpoint(host: "localhost")])
         func operation(_ write: LoadPlan.Write) throws -> AtomicOperation? {
             plan.write = write
-            var maker = RequestMaker(plan, keys: .random(count: 1), mix: .putOnly, generator: SeededGenerator(seed: 1))
+            var maker = RequestMaker(
+                plan, keys: .random(count: 1), mix: .putOnly, ledger: WriteLedger(keys: 1, valueByteCount: 100),
+                generator: SeededGenerator(seed: 1))
             _ = maker.draw()
             if case .atomic(let command) = try request(maker) { return command.operation } else { return nil }
         }
@@ -101,18 +105,52 @@ struct RequestMakerTests {
             let made = try request(one)
             #expect(try request(other) == made)
             counts[String(buffer: made.key), default: 0] += 1
-            puts += one.isPut ? 1 : 0
+            puts += one.current.isPut ? 1 : 0
         }
         #expect(counts.count == 20)
         #expect(counts.values.allSatisfy { (800...1200).contains($0) })
         #expect((1800...2200).contains(puts))
     }
 
+    @Test(arguments: [
+        (OperationMix.Workload.a, LoadOperation.put, 50), (.b, .put, 5), (.c, .get, 100), (.d, .insert, 5),
+        (.e, .scan, 95),
+        (.f, .readModifyWrite, 50),
+    ])
+    func `a workload has YCSB's shares`(workload: OperationMix.Workload, operation: LoadOperation, percent: Int) {
+        var (maker, count) = (maker(.random(count: 20), OperationMix(workload)), 0)
+        for _ in 0..<10_000 where maker.draw() {
+            maker.sent()
+            count += maker.current.operation == operation ? 1 : 0
+        }
+        #expect(abs(count - percent * 100) < 200)
+    }
+
+    @Test(arguments: [OperationMix.Workload.c, .d]) func `skewed keys follow Zipf's law`(
+        workload: OperationMix.Workload
+    ) {
+        var plan = plan
+        plan.skew = 0.99
+        var maker = RequestMaker(
+            plan, keys: .random(count: 20), mix: OperationMix(workload),
+            ledger: WriteLedger(keys: 20, valueByteCount: 13),
+            generator: SeededGenerator(seed: 1))
+        var counts = [Int](repeating: 0, count: 20)
+        for _ in 0..<20_000 where maker.draw() {
+            maker.sent()
+            // No insert ends, so the latest key stays the same.
+            if maker.current.operation == .get { counts[maker.current.key] += 1 }
+        }
+        let sorted = counts.sorted(by: >)
+        #expect(counts[workload == .d ? 19 : 0] == sorted[0] && sorted[19] > 0)
+        #expect(abs(Double(sorted[0]) / Double(sorted[1]) - 1.99) < 0.15)
+    }
+
     @Test("A mix is parsed from put, get, or two shares")
     func mixes() {
         #expect(OperationMix("put") == .putOnly)
         #expect(OperationMix("get") == .getOnly)
-        #expect(OperationMix("10/90").map { [$0.puts, $0.gets] } == [10, 90])
+        #expect(OperationMix("10/90")?.description == "10/90")
         for text in ["", "/", "0/0", "1/", "-1/2", "1/2/3", "1001/1", "puts", "50 / 50"] {
             #expect(OperationMix(text) == nil, "\(text)")
         }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import ClusterLoadGenerator
+import Coordinator
 import Foundation
 import Testing
 
@@ -26,6 +27,27 @@ struct ReportTests {
         #expect(
             ProgressLine.line("measuring", seconds: 3, nothing, since: nothing)
                 == "measuring, 3 s: 0 requests/s, 0 in flight")
+    }
+
+    @Test func `the chart shows a stall of one second in a long run`() {
+        var timeline = LoadTimeline()
+        for second in 0..<120 where second != 5 { timeline.count(at: Int64(second) * 1_000_000_000, latency: 1000) }
+        let notes = TimelineChart(seconds: timeline.seconds).notes
+        #expect(notes[0].1 == "██_" + String(repeating: "█", count: 57) + "  0 to 1, the worst of each 2 s")
+    }
+
+    @Test func `reads must be current if their quorums meet, and no fallback can have counted`() {
+        func holds(_ options: RequestOptions, members: Int = 3, isLocal: Bool = false, hasTrouble: Bool = false) -> Bool
+        {
+            QuorumPromise(
+                options: options, members: members, replicas: 3, hasLocalDefaults: isLocal, hasSeenTrouble: hasTrouble
+            ).holds
+        }
+        #expect(holds(RequestOptions(), hasTrouble: true) && holds(RequestOptions(), members: 5))
+        #expect(holds(RequestOptions(read: .one, write: .all)) && !holds(RequestOptions(read: .one)))
+        #expect(!holds(RequestOptions(), members: 5, hasTrouble: true))
+        #expect(holds(RequestOptions(sloppy: false), members: 5, hasTrouble: true))
+        #expect(!holds(.local) && !holds(RequestOptions(), isLocal: true))
     }
 
     @Test("The processor's name is found, if there is one")

@@ -43,6 +43,14 @@ extension ToystoreClient: Service {
         }
     }
 
+    /// Gets the routing table of a given node, for a tool that routes by itself.
+    package func routingTable() async throws(ClientFailure) -> RoutingTable {
+        let question = Question(kind: .query, deadline: deadline(after: nil)) { _, payload in
+            ClusterRequest.routes(after: .zero).encode(into: &payload)
+        }
+        return try await ask(question).decode(RoutingTable.init(decoding:))
+    }
+
     /// Asks a node for a newer routing table. Any response shows that the node runs, even the failure with which a
     /// release without routing tables responds.
     private func probe(_ node: Destination) async {

@@ -10,7 +10,7 @@ final class LoadConnection: RPCConnectionDelegate {
     struct InFlight {
         /// When the request was sent, or was due in an open loop.
         var start: Instant
-        var isPut: Bool
+        var request: LoadRequest
     }
 
     let endpoint: Endpoint
@@ -55,18 +55,19 @@ final class LoadConnection: RPCConnectionDelegate {
         connection?.close()
     }
 
-    /// Sends the worker's next request, whose latency counts from `start`. Returns `false` if
-    /// there is none, or no room.
-    func send(from start: Instant) -> Bool {
-        guard let connection, connection.isOpen, !inFlight.isFull, worker.requests.draw(),
-            let slot = inFlight.insert(InFlight(start: start, isPut: worker.requests.isPut))
+    var hasRoom: Bool { isOpen && !inFlight.isFull }
+
+    /// Sends a request, whose latency counts from `start`. Returns `false` if there is no room.
+    func send(_ request: LoadRequest, from start: Instant) -> Bool {
+        guard let connection, hasRoom, let slot = inFlight.insert(InFlight(start: start, request: request))
         else { return false }
-        let outcome = connection.send(kind: .request, requestID: slot.rawValue) { worker.requests.encode(into: &$0) }
+        let outcome = connection.send(kind: request.operation == .scan ? .keys : .request, requestID: slot.rawValue) {
+            worker.requests.encode(request, into: &$0)
+        }
         guard outcome == .queued else {
             inFlight.remove(slot)
             return false
         }
-        worker.requests.sent()
         hasUnflushed = true
         return true
     }
@@ -94,15 +95,20 @@ final class LoadConnection: RPCConnectionDelegate {
     func connectionOpened(_ connection: RPCConnection) {
         opening?.succeed()
         opening = nil
+        if connection.remote?.features.isDisjoint(with: [.readsLocally, .writesLocally]) == false {
+            worker.hasLocalDefaults = true
+        }
         worker.fill(self)
     }
 
     func connection(_ connection: RPCConnection, received frame: Frame) {
-        guard frame.kind == .request, let request = inFlight.remove(SlotID(rawValue: frame.requestID)) else {
+        guard frame.kind == .request || frame.kind == .keys,
+            let request = inFlight.remove(SlotID(rawValue: frame.requestID))
+        else {
             logger.warning("received a frame that is not a response to any request: kind \(frame.kind.rawValue)")
             return
         }
-        worker.ended(request, AnswerKind(frame), on: self)
+        worker.ended(request, LoadAnswer(frame), on: self)
         worker.fill(self)
     }
 
@@ -116,6 +122,7 @@ final class LoadConnection: RPCConnectionDelegate {
         guard isWritable else { return }
         worker.fill(self)
         flush()
+        worker.readComplete()
     }
 
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {
@@ -135,33 +142,5 @@ final class LoadConnection: RPCConnectionDelegate {
             }
         }
         worker.readComplete()
-    }
-}
-
-/// The kind of a response, as far as the tally distinguishes them.
-enum AnswerKind: Equatable {
-    case written
-    case found
-    case absent
-    case failed(LoadFailureKind, RequestFailure.Outcome)
-
-    /// Decodes the whole response, as a client would.
-    init(_ frame: Frame) {
-        var payload = frame.payload
-        do throws(DecodingFailure) {
-            if frame.flags.contains(.failure) {
-                let failure = try RequestFailure(decoding: &payload)
-                self = .failed(LoadFailureKind(failure), failure.outcome)
-                return
-            }
-            switch try Response(decoding: &payload) {
-            case .written: self = .written
-            case .found: self = .found
-            case .absent: self = .absent
-            case .failed(let failure): self = .failed(LoadFailureKind(failure), failure.outcome)
-            }
-        } catch {
-            self = .failed(.malformed, .unknown)
-        }
     }
 }

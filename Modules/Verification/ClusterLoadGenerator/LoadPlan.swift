@@ -1,6 +1,7 @@
 import Coordinator
 import RPC
 import StateMachines
+import WireFormat
 
 /// A plan for a load test: the requests, their pace and their targets.
 package struct LoadPlan: Sendable {
@@ -34,18 +35,22 @@ package struct LoadPlan: Sendable {
 
     /// The nodes. Connections are distributed among them in turn.
     package var targets: [Endpoint]
-    /// The total number of connections.
+    /// The table by which each request goes to its key's first owner, in place of the targets; `nil` for any target.
+    package var routes: RoutingTable?
+    /// The total number of connections (``connectionCount``).
     package var connections = 12
     /// The number of event loops of the generator.
     package var threads = 1
     /// How requests are paced.
     package var pace = Pace.closed(inFlight: 16)
-    /// The shares of puts and gets.
+    /// The shares of the kinds of requests.
     package var mix = OperationMix.even
     /// What the puts are.
     package var write = Write.put
-    /// The number of keys, at most ``keyLimit``. Each has 16 bytes, and all are equally likely.
+    /// The number of keys, at most ``keyLimit``. Each has 16 bytes.
     package var keys = 100_000
+    /// The exponent of the keys' popularity (``ZipfDistribution``). With 0, all are equally likely.
+    package var skew: Double = 0
     /// The time after which ``LoadRun/writeAllKeys()`` sends no further key; `nil` for no limit.
     package var writingLimit: Duration?
     /// The size of a value in bytes. Values cannot be compressed.
@@ -70,6 +75,12 @@ package struct LoadPlan: Sendable {
         self.targets = targets
     }
 
+    /// The number of connections that are opened. With routes, each loop has equally many to each member.
+    package var connectionCount: Int {
+        guard let least = routes.map({ $0.nodes.count * threads }), least > 0 else { return connections }
+        return max((connections + least / 2) / least, 1) * least
+    }
+
     /// The reason why the plan is invalid, or `nil`.
     package var failure: LoadFailure? {
         let limits = [
@@ -83,11 +94,12 @@ package struct LoadPlan: Sendable {
         if case .open(let rate, _) = pace, !(1...Self.rateLimit).contains(rate) {
             return .plan("the rate must be 1 to \(Self.rateLimit) requests per second, not \(rate)")
         }
-        if write != .put, mix.gets > 0 { return .plan("\(write.rawValue) needs the mix put, not \(mix)") }
+        if write != .put, mix.reads { return .plan("\(write.rawValue) needs the mix put, not \(mix)") }
         if write != .put, options.writeLevel != nil {
             return .plan("\(write.rawValue) needs a majority, so W cannot be chosen")
         }
-        if targets.isEmpty { return .plan("the plan needs at least one target") }
+        if !(0...5).contains(skew) { return .plan("the skew must be 0 to 5, not \(skew)") }
+        if targets.isEmpty || routes?.nodes.isEmpty == true { return .plan("the plan needs at least one target") }
         if threads > connections {
             return .plan("\(threads) threads need at least \(threads) connections, not \(connections)")
         }
@@ -102,50 +114,4 @@ package struct LoadPlan: Sendable {
     package static let inFlightLimit = 1 << 16
     /// The highest rate of an open loop, in requests per second.
     package static let rateLimit = 100_000_000
-}
-
-/// The ratio of puts to gets.
-package struct OperationMix: Hashable, Sendable {
-    /// The number of puts in every `puts + gets` requests.
-    package let puts: Int
-    /// The number of gets in every `puts + gets` requests.
-    package let gets: Int
-
-    /// Half puts, half gets.
-    package static let even = OperationMix(shares: 50, 50)
-    /// Puts only.
-    package static let putOnly = OperationMix(shares: 1, 0)
-    /// Gets only.
-    package static let getOnly = OperationMix(shares: 0, 1)
-
-    private init(shares puts: Int, _ gets: Int) {
-        self.puts = puts
-        self.gets = gets
-    }
-}
-
-extension OperationMix: LosslessStringConvertible {
-    /// Parses `put`, `get`, or the shares of puts and gets as `10/90`, each at most 1,000 and not both 0; returns
-    /// `nil` for anything else.
-    package init?(_ description: String) {
-        switch description {
-        case "put": self = .putOnly
-        case "get": self = .getOnly
-        default:
-            let parts = description.split(separator: "/", omittingEmptySubsequences: false)
-            guard parts.count == 2, let puts = Int(parts[0]), let gets = Int(parts[1]), (0...1000).contains(puts),
-                (0...1000).contains(gets), puts + gets > 0
-            else { return nil }
-            self.init(shares: puts, gets)
-        }
-    }
-
-    /// The text from which this mix can be parsed.
-    package var description: String {
-        switch (puts, gets) {
-        case (_, 0): "put"
-        case (0, _): "get"
-        default: "\(puts)/\(gets)"
-        }
-    }
 }

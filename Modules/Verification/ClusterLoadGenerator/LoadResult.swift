@@ -15,6 +15,8 @@ package struct LoadResult: Sendable {
 
     /// The nodes that no longer responded at the end.
     package private(set) var lostTargets: Set<Endpoint> = []
+    /// Whether any node has `--read local` or `--write local`.
+    package private(set) var hasLocalDefaults: Bool = false
     /// The lowest number of a key that was not sent, if the writing of all keys has ended early.
     package private(set) var firstUnsentKey: Int?
 
@@ -33,6 +35,7 @@ package struct LoadResult: Sendable {
         processTime = max(processTime, outcome.processTime)
         generatorTime += outcome.threadTime
         lostTargets.formUnion(outcome.lostTargets)
+        hasLocalDefaults = hasLocalDefaults || outcome.hasLocalDefaults
         if let key = outcome.firstUnsentKey { firstUnsentKey = min(key, firstUnsentKey ?? key) }
     }
 }
@@ -54,8 +57,7 @@ package struct LoadProgress: Sendable {
     init(_ tally: LoadTally, inFlight: Int) {
         self.inFlight = inFlight
         failures = tally.failures
-        latencies.add(tally.puts.latencies)
-        latencies.add(tally.gets.latencies)
+        for operation in LoadOperation.allCases { latencies.add(tally[operation].latencies) }
         answered = latencies.count
     }
 

@@ -15,6 +15,7 @@ import WireFormat
 /// ```
 package final class LoadRun: Sendable {
     private let plan: LoadPlan
+    private let ledger: WriteLedger
     private let group: MultiThreadedEventLoopGroup
     private let workers: [NIOLoopBound<LoadWorker>]
 
@@ -25,8 +26,10 @@ package final class LoadRun: Sendable {
     /// may be too high for this.
     private static let writingInFlight = 16
 
-    private init(_ plan: LoadPlan, group: MultiThreadedEventLoopGroup, workers: [NIOLoopBound<LoadWorker>]) {
-        self.plan = plan
+    private init(
+        _ plan: LoadPlan, ledger: WriteLedger, group: MultiThreadedEventLoopGroup, workers: [NIOLoopBound<LoadWorker>]
+    ) {
+        (self.plan, self.ledger) = (plan, ledger)
         self.group = group
         self.workers = workers
     }
@@ -35,17 +38,20 @@ package final class LoadRun: Sendable {
     package static func open(_ plan: LoadPlan, logger: Logger) async throws(LoadFailure) -> LoadRun {
         if let failure = plan.failure { throw failure }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: plan.threads)
+        let ledger: WriteLedger = WriteLedger(keys: plan.keys, valueByteCount: plan.valueByteCount)
         var workers: [NIOLoopBound<LoadWorker>] = []
         for (index, loop) in group.makeIterator().enumerated() {
             let worker = try? await loop.submit {
-                NIOLoopBound(LoadWorker(plan, index: index, eventLoop: loop), eventLoop: loop)
+                NIOLoopBound(LoadWorker(plan, index: index, ledger: ledger, eventLoop: loop), eventLoop: loop)
             }.get()
             workers += worker.map { [$0] } ?? []
         }
-        let run = LoadRun(plan, group: group, workers: workers)
+        let run = LoadRun(plan, ledger: ledger, group: group, workers: workers)
         do {
-            var dialer = PeerDialer(
-                as: try Hello(role: .client, clusterName: "", credential: plan.token), observer: { $0.log(to: logger) })
+            let hello: Hello = try Hello(
+                role: .client, clusterName: "", features: [.extensions, .readsLocally, .writesLocally],
+                credential: plan.token)
+            var dialer = PeerDialer(as: hello, observer: { $0.log(to: logger) })
             dialer.encryption = plan.encryption
             for worker in workers {
                 try await worker.eventLoop.flatSubmit { [dialer] in worker.value.connect(with: dialer, logger: logger) }
@@ -69,9 +75,24 @@ package final class LoadRun: Sendable {
         }
     }
 
+    /// The number of keys that the run may have written. Inserts add to it.
+    package var keyCount: Int { ledger.keyCount }
+
+    /// Deletes so many keys, from the first on.
+    package func deleteKeys(_ count: Int) async -> LoadResult {
+        let plan: LoadPlan = plan
+        return await run { index in
+            LoadWorker.Phase(
+                keys: .each(first: index, stride: plan.threads, end: count), mix: .putOnly,
+                pace: .closed(inFlight: min(plan.pace.inFlightLimit, Self.writingInFlight)), warmup: .zero,
+                duration: nil, deletes: true)
+        }
+    }
+
     /// Runs the plan's load for its duration, and returns the result. `keys` replaces the plan's number of keys.
     package func measure(keys: Int? = nil) async -> LoadResult {
         let plan = plan
+        if let keys { ledger.keepKeys(keys) }
         return await run { _ in
             LoadWorker.Phase(
                 keys: .random(count: keys ?? plan.keys), mix: plan.mix, pace: plan.pace, warmup: plan.warmup,

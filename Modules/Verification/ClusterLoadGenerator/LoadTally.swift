@@ -77,10 +77,16 @@ package struct OperationTally: Sendable {
 
 /// The results of all requests that began, or were due, during the measured time.
 package struct LoadTally: Sendable {
-    /// The writes.
     package var puts = OperationTally()
-    /// The reads.
     package var gets = OperationTally()
+    private var inserts: OperationTally = OperationTally()
+    private var scans: OperationTally = OperationTally()
+    private var modifications: OperationTally = OperationTally()
+    package var timeline: LoadTimeline = LoadTimeline()
+    /// The faults of all reads, also those before the measured time.
+    package var faults: ReadFaults = ReadFaults()
+    /// Whether any request has failed, or has taken so long that fallback nodes may have counted for it.
+    package var hasSeenTrouble: Bool = false
     /// The number of successful reads that found no value.
     package var absent = 0
     /// The number of requests of an open loop that were due but could not be sent in time, for lack of room.
@@ -94,14 +100,37 @@ package struct LoadTally: Sendable {
     /// Creates an empty tally.
     package init() {}
 
+    package subscript(operation: LoadOperation) -> OperationTally {
+        switch operation {
+        case .put: puts
+        case .get: gets
+        case .insert: inserts
+        case .scan: scans
+        case .readModifyWrite: modifications
+        }
+    }
+
+    /// Changes the results of one kind in place.
+    mutating func change(_ operation: LoadOperation, _ body: (inout OperationTally) -> Void) {
+        switch operation {
+        case .put: body(&puts)
+        case .get: body(&gets)
+        case .insert: body(&inserts)
+        case .scan: body(&scans)
+        case .readModifyWrite: body(&modifications)
+        }
+    }
+
     /// The number of failed requests.
-    package var failures: Int { puts.failures + gets.failures }
+    package var failures: Int { LoadOperation.allCases.reduce(0) { $0 + self[$1].failures } }
     /// The number of successful responses that arrived during the measured time.
-    package var answeredInTime: Int { puts.answeredInTime + gets.answeredInTime }
+    package var answeredInTime: Int { LoadOperation.allCases.reduce(0) { $0 + self[$1].answeredInTime } }
 
     mutating func add(_ other: LoadTally) {
-        puts.add(other.puts)
-        gets.add(other.gets)
+        for operation in LoadOperation.allCases { change(operation) { $0.add(other[operation]) } }
+        timeline.add(other.timeline)
+        faults.add(other.faults)
+        hasSeenTrouble = hasSeenTrouble || other.hasSeenTrouble
         absent += other.absent
         unsent += other.unsent
         unknown += other.unknown

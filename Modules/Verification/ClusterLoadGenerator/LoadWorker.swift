@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import Logging
 import NIOCore
@@ -7,7 +8,7 @@ import WireFormat
 
 /// The generator's part on one event loop: its connections, its share of the schedule and its tally.
 ///
-/// A request needs no task, lock or promise: its response is counted where it is read, and in a closed loop the next
+/// A request needs no task or promise: its response is counted where it is read, and in a closed loop the next
 /// request is sent right there.
 final class LoadWorker {
     /// What the worker is doing.
@@ -29,6 +30,8 @@ final class LoadWorker {
         var warmup: Duration
         /// The measured time; `nil` to run until all keys have been used.
         var duration: Duration?
+        /// Whether its puts are deletes.
+        var deletes: Bool = false
     }
 
     /// The measurements of the worker.
@@ -43,16 +46,19 @@ final class LoadWorker {
         /// The nodes that no longer responded when the phase ended.
         var lostTargets: Set<Endpoint> = []
         var firstUnsentKey: Int?
+        var hasLocalDefaults: Bool = false
     }
 
     let eventLoop: any EventLoop
     var requests: RequestMaker
+    /// Whether any of its nodes has `--read local` or `--write local`.
+    var hasLocalDefaults: Bool = false
 
     private let plan: LoadPlan
     private let index: Int
-    private var connections: [LoadConnection] = []
-    /// The index at which the search for a connection with room begins.
-    private var turn = 0
+    private let ledger: WriteLedger
+    private var pool: LoadConnections?
+    private var connections: [LoadConnection] { pool?.all ?? [] }
 
     private var activity = Activity.idle
     private var outcome = Outcome()
@@ -69,30 +75,30 @@ final class LoadWorker {
 
     /// How long an open loop without room waits before it tries again, unless a response comes first.
     private static let retryPause = TimeAmount.milliseconds(1)
+    /// The time after which a node uses fallback nodes for replicas that are silent, in nanoseconds.
+    private static let fallbackDelay: Int64 = 300_000_000
 
-    init(_ plan: LoadPlan, index: Int, eventLoop: any EventLoop) {
-        self.plan = plan
+    init(_ plan: LoadPlan, index: Int, ledger: WriteLedger, eventLoop: any EventLoop) {
+        (self.plan, self.ledger) = (plan, ledger)
         self.index = index
         self.eventLoop = eventLoop
         generator = SeededGenerator(seed: plan.seed &+ UInt64(index))
-        requests = RequestMaker(plan, keys: .random(count: 1), mix: plan.mix, generator: generator)
+        requests = RequestMaker(plan, keys: .random(count: 1), mix: plan.mix, ledger: ledger, generator: generator)
     }
 
     private var now: Instant {
         Instant(nanoseconds: Int64(truncatingIfNeeded: NIODeadline.now().uptimeNanoseconds))
     }
 
-    /// Opens this worker's share of the connections: every `threads`-th.
+    /// Opens this worker's share of the connections.
     func connect(with dialer: PeerDialer, logger: Logger) -> EventLoopFuture<Void> {
-        var openings: [EventLoopFuture<Void>] = []
-        for number in stride(from: index, to: plan.connections, by: plan.threads) {
-            let connection = LoadConnection(
-                to: plan.targets[number % plan.targets.count], with: dialer, inFlightLimit: plan.pace.inFlightLimit,
-                worker: self, logger: logger)
-            connections.append(connection)
+        pool = LoadConnections(plan, index: index) {
+            LoadConnection(to: $0, with: dialer, inFlightLimit: $1, worker: self, logger: logger)
+        }
+        let openings: [EventLoopFuture<Void>] = connections.map { connection in
             let opening = eventLoop.makePromise(of: Void.self)
-            openings.append(opening.futureResult)
             connection.open(opening)
+            return opening.futureResult
         }
         return EventLoopFuture.andAllSucceed(openings, on: eventLoop)
     }
@@ -110,17 +116,17 @@ final class LoadWorker {
     func run(_ phase: Phase, from start: Instant, _ finished: EventLoopPromise<Outcome>) {
         self.finished = finished
         outcome = Outcome()
-        requests = RequestMaker(plan, keys: phase.keys, mix: phase.mix, generator: generator.split())
+        requests = RequestMaker(
+            plan, keys: phase.keys, mix: phase.mix, deletes: phase.deletes, ledger: ledger, generator: generator.split()
+        )
         let begin = start.advanced(by: phase.warmup)
         counted = begin..<(phase.duration.map { begin.advanced(by: $0) } ?? .distantFuture)
         at(start) {
             switch phase.pace {
             case .closed(let inFlight):
                 self.activity = .closed(inFlight: inFlight)
-                for connection in self.connections {
-                    self.fill(connection)
-                    connection.flush()
-                }
+                for connection in self.connections { self.fill(connection) }
+                self.pool?.flush()
                 // With more loops than keys, this loop may have nothing to send, and so no response
                 // that would end the phase.
                 self.finishIfDone()
@@ -201,7 +207,7 @@ final class LoadWorker {
                 outcome.tally.mostUnknownOfOneConnection, connection.unknownCount)
             connection.unknownCount = 0
         }
-        outcome.firstUnsentKey = requests.firstUnsentKey
+        (outcome.firstUnsentKey, outcome.hasLocalDefaults) = (requests.firstUnsentKey, hasLocalDefaults)
         activity = .idle
         cancelTimers()
         finished.succeed(outcome)
@@ -236,33 +242,52 @@ final class LoadWorker {
 
     // MARK: - Requests and answers
 
-    /// Sends requests until a closed loop has reached its number in flight.
+    /// Sends requests until a closed loop has reached its number in flight. With routes, they go to any connection.
     func fill(_ connection: LoadConnection) {
         guard case .closed(let limit) = activity else { return }
+        let isRouted: Bool = plan.routes != nil
+        var room: Int =
+            isRouted ? limit * connections.count - (pool?.inFlightCount ?? 0) : limit - connection.inFlightCount
         var start = now
         // The timer that ends the phase may be late.
-        while start < counted.upperBound, connection.inFlightCount < limit, connection.send(from: start) {
-            start = now
+        while start < counted.upperBound, room > 0, send(from: start, over: isRouted ? nil : connection) {
+            (start, room) = (now, room - 1)
         }
     }
 
     /// Counts the result of a request. Its latency or failure counts only if it began in the measured time.
-    func ended(_ request: LoadConnection.InFlight, _ answer: AnswerKind, on connection: LoadConnection) {
+    func ended(_ sent: LoadConnection.InFlight, _ answer: LoadAnswer, on connection: LoadConnection) {
+        let (request, now, isInWindow): (LoadRequest, Instant, Bool) = (sent.request, now, counted.contains(sent.start))
+        outcome.tally.faults.add(answer.settle(request, in: ledger))
+        if case .read(let object) = answer {
+            outcome.tally.absent += object?.isDeleted(at: 0) != false && isInWindow ? 1 : 0
+            if request.operation == .readModifyWrite { return modify(sent, object, on: connection) }
+        }
+        let (time, latency): (Int64, Int64) = (counted.lowerBound.nanoseconds(to: now), sent.start.nanoseconds(to: now))
         if case .failed(let failure, let effect) = answer {
-            guard counted.contains(request.start) else { return }
+            outcome.tally.hasSeenTrouble = true
+            if isCounting { outcome.tally.timeline.count(at: time, latency: nil) }
+            guard isInWindow else { return }
             if request.isPut, effect == .unknown { connection.unknownCount += 1 }
-            return request.isPut ? outcome.tally.puts.count(failure) : outcome.tally.gets.count(failure)
+            return outcome.tally.change(request.operation) { $0.count(failure) }
         }
-        let now = now
-        if isCounting { endGap(at: now) }
-        let isInWindow = counted.contains(request.start)
-        let latency = isInWindow ? request.start.nanoseconds(to: now) : 0
-        if request.isPut {
-            Self.count(latency, isInWindow: isInWindow, isCounting: isCounting, in: &outcome.tally.puts)
-        } else {
-            Self.count(latency, isInWindow: isInWindow, isCounting: isCounting, in: &outcome.tally.gets)
-            outcome.tally.absent += answer == .absent && isInWindow ? 1 : 0
+        if latency >= Self.fallbackDelay { outcome.tally.hasSeenTrouble = true }
+        if isCounting {
+            endGap(at: now)
+            outcome.tally.timeline.count(at: time, latency: latency)
         }
+        outcome.tally.change(request.operation) { [isCounting] tally in
+            if isCounting { tally.answeredInTime += 1 }
+            if isInWindow { tally.latencies.record(nanoseconds: latency) }
+        }
+    }
+
+    /// Sends the put of a read-modify-write, whose latency includes that of the read.
+    private func modify(_ read: LoadConnection.InFlight, _ object: Object?, on connection: LoadConnection) {
+        let put: LoadRequest = requests.write(after: read.request, seeing: object?.context ?? CausalContext())
+        guard !connection.send(put, from: read.start) else { return }
+        ended(
+            LoadConnection.InFlight(start: read.start, request: put), .failed(.unanswered, .notApplied), on: connection)
     }
 
     private func endGap(at end: Instant) {
@@ -270,19 +295,10 @@ final class LoadWorker {
         lastSuccess = end
     }
 
-    private static func count(
-        _ latency: Int64, isInWindow: Bool, isCounting: Bool, in tally: inout OperationTally
-    ) {
-        if isCounting {
-            tally.answeredInTime += 1
-        }
-        if isInWindow {
-            tally.latencies.record(nanoseconds: latency)
-        }
-    }
-
     /// Handles the end of a read: all its responses have been counted.
     func readComplete() {
+        // With routes, a response is followed by a request on any connection.
+        if plan.routes != nil { pool?.flush() }
         switch activity {
         case .open: pump()
         case .closed, .draining: finishIfDone()
@@ -302,9 +318,7 @@ final class LoadWorker {
             }
         }
         activity = .open(schedule)
-        for connection in connections {
-            connection.flush()
-        }
+        pool?.flush()
         // A timer that is already set fires no later than the next request is due.
         guard pumpTimer == nil, schedule.next < counted.upperBound else { return }
         let due = NIODeadline.uptimeNanoseconds(UInt64(max(schedule.next.nanoseconds, 0)))
@@ -314,13 +328,14 @@ final class LoadWorker {
         }
     }
 
-    /// Sends the next request on the next connection in turn that has room.
-    private func send(from start: Instant) -> Bool {
-        for _ in connections.indices {
-            turn = turn + 1 < connections.count ? turn + 1 : 0
-            if connections[turn].send(from: start) { return true }
-        }
-        return false
+    /// Sends the next request, over a given connection or else over the one that suits it.
+    private func send(from start: Instant, over given: LoadConnection? = nil) -> Bool {
+        guard given?.hasRoom != false, requests.draw(),
+            let connection = given ?? pool?.choose(for: requests.key(of: requests.current)),
+            connection.send(requests.current, from: start)
+        else { return false }
+        requests.sent()
+        return true
     }
 
     /// The counts so far.

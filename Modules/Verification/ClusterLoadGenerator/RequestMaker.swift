@@ -1,55 +1,84 @@
 import Causality
 import Coordinator
+import KeyQueries
 import StateMachines
 import WireFormat
 
-/// A source of requests. It reuses one put and one get, so that a request for a random key needs no allocation.
+/// A request of a load, with what its response is judged by.
+package struct LoadRequest: Sendable {
+    package let operation: LoadOperation
+    /// The number of its key.
+    package let key: Int
+    /// Its write, if it is one.
+    var ticket: WriteLedger.Ticket?
+    /// For a read of a key, ``WriteLedger/floor(of:)``.
+    var floor: UInt32 = 0
+    /// For a scan, the most keys, and how many of them had been written when it began.
+    var range: (limit: Int, written: Int) = (0, 0)
+    /// For the put of a read-modify-write, the context of its read.
+    var context: CausalContext?
+
+    /// Whether it changes its key.
+    package var isPut: Bool { operation == .put || ticket != nil }
+}
+
+/// A source of requests. It reuses one key and one value, so that these need no allocation.
 package struct RequestMaker {
     /// Which keys are used, and in which order.
     package enum Keys: Hashable, Sendable {
-        /// Random ones of `count` keys, all equally likely.
+        /// Random ones of `count` keys, by the plan's skew.
         case random(count: Int)
         /// The keys `first`, `first + stride`, … below `end`, once each, and each with a value of its own.
         case each(first: Int, stride: Int, end: Int)
     }
 
+    /// The size of a key in bytes: eight letters and eight digits.
+    package static let keyByteCount: Int = 16
+    /// The letters with which all keys begin.
+    package static let prefix: String = "toybench"
+    private static let scanLimit: UInt64 = 100
+    /// A prime above any number of keys. Its multiples spread the popular keys, so that their scans do not overlap.
+    private static let scatter: Int = 2_654_435_761
+
+    /// The request that ``draw()`` has chosen.
+    package private(set) var current: LoadRequest = LoadRequest(operation: .get, key: 0)
     private let keys: Keys
     private let mix: OperationMix
-    private let valueByteCount: Int
+    private let options: RequestOptions
+    private let ledger: WriteLedger
+    private let deletes: Bool
     private var generator: SeededGenerator
-    private var nextOfEach: Int
-    private var get: GetRequest
-    private var put: PutRequest
-    /// What is done to the key of ``put`` in its place, if the writes are atomic.
+    private var ranks: ZipfDistribution
+    private let isScattered: Bool
+    private var nextOfEach: Int = 0
+    private var key: ByteBuffer = RequestMaker.key(0)
+    private var value: LoadValue
+    /// What is done to the key of a put in its place, if the writes are atomic.
     private let operation: AtomicOperation?
-
-    /// Whether the current request is a put.
-    package private(set) var isPut = false
     /// Whether the current request has not been sent yet.
-    private var isPending = false
-
-    /// The size of a key in bytes: eight letters and eight digits.
-    package static let keyByteCount = 16
+    private var isPending: Bool = false
 
     /// Creates a source of requests for `plan`. The numbers of the keys are below ``LoadPlan/keyLimit``.
-    package init(_ plan: LoadPlan, keys: Keys, mix: OperationMix, generator: SeededGenerator) {
-        self.keys = keys
-        self.mix = mix
+    ///
+    /// - Parameter deletes: Whether its puts are deletes.
+    package init(
+        _ plan: LoadPlan, keys: Keys, mix: OperationMix, deletes: Bool = false, ledger: WriteLedger,
+        generator: SeededGenerator
+    ) {
+        (self.keys, self.mix, self.deletes, self.ledger, options) = (keys, mix, deletes, ledger, plan.options)
         self.generator = generator
-        nextOfEach =
-            switch keys {
-            case .random: 0
-            case .each(let first, _, _): first
-            }
-        valueByteCount = plan.valueByteCount
-        let value = Self.value(ofByteCount: valueByteCount, using: &self.generator)
-        get = GetRequest(key: Self.key(0), options: plan.options)
-        put = PutRequest(key: Self.key(0), content: .value(value, contentType: ""), options: plan.options)
+        var count: Int = 1
+        switch keys {
+        case .random(let given): count = given
+        case .each(let first, _, _): nextOfEach = first
+        }
+        (ranks, isScattered) = (ZipfDistribution(count: count, skew: plan.skew), plan.skew > 0)
+        value = LoadValue(byteCount: plan.valueByteCount, using: &self.generator)
         operation =
-            switch plan.write {
+            switch deletes ? .put : plan.write {
             case .put: nil
             case .increment: AtomicOperation(.increment(1))
-            case .setIfAbsent: AtomicOperation(.set(value, contentType: "", .never), if: .absent)
+            case .setIfAbsent: AtomicOperation(.set(value.bytes, contentType: "", .never), if: .absent)
             }
     }
 
@@ -58,25 +87,42 @@ package struct RequestMaker {
     /// A request that was not marked as ``sent()`` stays the current one, so that none is skipped.
     package mutating func draw() -> Bool {
         guard !isPending else { return true }
-        let number: Int
-        switch keys {
-        case .random(let count):
-            number = Int(truncatingIfNeeded: generator.below(UInt64(count)))
-        case .each(_, let stride, let end):
+        if case .each(_, let stride, let end) = keys {
             guard nextOfEach < end else { return false }
-            number = nextOfEach
+            current = LoadRequest(operation: .put, key: nextOfEach)
             nextOfEach += stride
             // A transfer would compress equal values to almost nothing.
-            put.content = .value(Self.value(ofByteCount: valueByteCount, using: &generator), contentType: "")
-        }
-        isPut = mix.gets == 0 || generator.below(UInt64(mix.puts + mix.gets)) < UInt64(mix.puts)
-        if isPut {
-            Self.write(number, into: &put.key)
+            if !deletes { value = LoadValue(byteCount: value.bytes.readableBytes, using: &generator) }
         } else {
-            Self.write(number, into: &get.key)
+            let key: Int = drawKey()
+            let kind: LoadOperation = mix.draw(using: &generator)
+            current = LoadRequest(operation: kind, key: kind == .insert ? ledger.nextKey() : key)
+        }
+        switch current.operation {
+        case .put, .insert:
+            if operation == nil, !deletes { current.ticket = ledger.beginWrite(of: current.key) }
+        case .get, .readModifyWrite:
+            current.floor = ledger.floor(of: current.key)
+        case .scan:
+            let limit: Int = 1 + Int(generator.below(Self.scanLimit))
+            current.range = (limit, min(limit, ledger.settledKeyCount - current.key))
         }
         isPending = true
         return true
+    }
+
+    private mutating func drawKey() -> Int {
+        guard mix.prefersLatest else {
+            let rank: Int = ranks.draw(using: &generator)
+            return isScattered ? rank * Self.scatter % ranks.count : rank
+        }
+        ranks.count = ledger.settledKeyCount
+        return ranks.count - 1 - ranks.draw(using: &generator)
+    }
+
+    /// Returns the put that follows the read of a read-modify-write.
+    func write(after read: LoadRequest, seeing context: CausalContext) -> LoadRequest {
+        LoadRequest(operation: read.operation, key: read.key, ticket: ledger.beginWrite(of: read.key), context: context)
     }
 
     /// The number of the next key to send, if each is used once and any is left.
@@ -86,10 +132,28 @@ package struct RequestMaker {
         return number < end ? number : nil
     }
 
-    /// Writes the current request.
-    package func encode(into buffer: inout ByteBuffer) {
-        guard isPut else { return KeyRequest.get(get).encode(into: &buffer) }
-        (operation.map { KeyRequest.atomic(AtomicCommand($0, on: put.key)) } ?? .put(put)).encode(into: &buffer)
+    /// Returns the key of a request.
+    mutating func key(of request: LoadRequest) -> ByteBuffer {
+        Self.write(request.key, into: &key)
+        return key
+    }
+
+    /// Writes a request.
+    package mutating func encode(_ request: LoadRequest, into buffer: inout ByteBuffer) {
+        let key: ByteBuffer = key(of: request)
+        if request.operation == .scan {
+            let range: RangeRequest = RangeRequest(
+                prefix: ByteBuffer(string: Self.prefix), start: key, includesValues: true, limit: request.range.limit,
+                options: options)
+            return KeyQuery.range(range).encode(into: &buffer)
+        }
+        guard request.isPut else { return KeyRequest.get(GetRequest(key: key, options: options)).encode(into: &buffer) }
+        if let operation { return KeyRequest.atomic(AtomicCommand(operation, on: key)).encode(into: &buffer) }
+        if let ticket = request.ticket { value.stamp(ticket.stamp) }
+        let put: PutRequest = PutRequest(
+            key: key, content: deletes ? .tombstone : .value(value.bytes, contentType: ""),
+            seeing: request.context.map { .seen($0) } ?? .everythingHere, options: options)
+        KeyRequest.put(put).encode(into: &buffer)
     }
 
     /// Marks the current request as sent.
@@ -97,19 +161,17 @@ package struct RequestMaker {
         isPending = false
     }
 
-    private static func value(ofByteCount byteCount: Int, using generator: inout SeededGenerator) -> ByteBuffer {
-        var value = ByteBuffer()
-        value.reserveCapacity(byteCount)
-        while value.readableBytes < byteCount {
-            value.writeInteger(generator.next())
-        }
-        return value.readSlice(length: byteCount) ?? value
-    }
-
-    private static func key(_ number: Int) -> ByteBuffer {
-        var key = ByteBuffer(string: "toybench00000000")
+    /// Returns the key with a number.
+    package static func key(_ number: Int) -> ByteBuffer {
+        var key = ByteBuffer(string: prefix + "00000000")
         write(number, into: &key)
         return key
+    }
+
+    /// Returns the number of a key, or `nil` if it is not one of a load.
+    static func number(of key: ByteBuffer) -> Int? {
+        guard key.readableBytes == keyByteCount else { return nil }
+        return key.getString(at: key.readerIndex + 8, length: 8).flatMap { UInt($0) }.map { Int($0) }
     }
 
     private static func write(_ number: Int, into key: inout ByteBuffer) {

@@ -1,0 +1,21 @@
+import Coordinator
+
+/// Decides whether the reads of a run had to see every write that was acknowledged before them.
+struct QuorumPromise {
+    let options: RequestOptions
+    let members: Int
+    let replicas: Int
+    /// Whether any node has `--read local` or `--write local`. Other defaults are taken for majorities.
+    let hasLocalDefaults: Bool
+    /// Whether fallback nodes may have counted for any request.
+    let hasSeenTrouble: Bool
+
+    var holds: Bool {
+        let levels: [QuorumLevel] = [options.readLevel, options.writeLevel].map {
+            $0 ?? (hasLocalDefaults ? .local : .size(.quorum))
+        }
+        guard !levels.contains(.local), levels.reduce(0, { $0 + $1.size.resolved(owners: replicas) }) > replicas
+        else { return false }
+        return !options.sloppy || members <= replicas || !hasSeenTrouble
+    }
+}
