@@ -5,6 +5,7 @@ import Hashing
 import Histories
 import KeyQueries
 import Ring
+import RowGroups
 import StateMachines
 import Storage
 import Testing
@@ -223,6 +224,22 @@ import WireFormat
             Issue.record("the write goes on with \(effects)")
             return
         }
+    }
+
+    @Test func `a request for a group fails quickly in a cut, and says why`() {
+        let sites = SiteCluster(sizes: [3, 3], seed: 1) { _ in }
+        sites.world.groups = HostedGroups.Configuration(keys: .standard, limits: GroupLimits()) { _ in
+            { (program, _) throws(GroupFailure) in ProgramEnd(program) }
+        }
+        let violation = sites.play {
+            sites.cut(1)
+            sites.cluster.run(for: 15_000)
+            let began = sites.world.now
+            let outcome = sites.cluster.ask(GroupRequest(program: Self.key), on: Self.key, of: sites.world.hosts[0])
+            guard case .notApplied(let failure) = outcome else { return _ = Issue.record("\(outcome as Any)") }
+            #expect(failure.reason.contains("4 replicas are needed") && sites.world.now - began < FaultInjector.second)
+        }
+        #expect(violation == nil)
     }
 
     @Test func `a site serves strict requests in a cut with a member that has not caught up`() {

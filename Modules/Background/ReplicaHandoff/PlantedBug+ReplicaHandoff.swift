@@ -14,6 +14,7 @@ extension PlantedBug {
     package static var hintsWaitForRemovedMember: PlantedBug { PlantedBug() }
     /// A new owner continues after a batch that its disk has failed to store.
     package static var cursorIsAheadOfDisk: PlantedBug { PlantedBug() }
-    /// A new owner claims a partition with a majority of its copies, although most of those at its own site are missing.
+    /// A new owner claims a partition with a majority of its copies, although most of those at its own site are
+    /// missing.
     package static var claimIgnoresLocalWrites: PlantedBug { PlantedBug() }
 }

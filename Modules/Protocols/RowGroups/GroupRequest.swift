@@ -18,7 +18,7 @@ package struct GroupRequest: Equatable, Sendable {
     /// How long the program may wait for rows, up to ``longestWait``.
     package let patience: Duration
     /// How long the request may take besides that.
-    package let timeout: Duration
+    package var timeout: Duration
     package let outlasts: Endurance
     /// Whether it waits for a batch that has another reason, up to ``longestDeferral``. All members must have the
     /// capability `sharedCommits`.

@@ -10,6 +10,17 @@ extension ClusterView {
         MemberRanking.replicas(in: ReplicaPlan(view: self, token: ring.tokenSpace.token(of: key), down: DownNodes()))
     }
 
+    /// Returns a request with the time that it gets here. A request waits out a failover. But a cut between sites
+    /// lasts, so if that leaves no majority, it gets only the time to learn which members are missing.
+    package func timed(_ request: GroupRequest, for group: ByteBuffer) -> GroupRequest {
+        guard lacksSite, request.outlasts != .outage else { return request }
+        let partition: PartitionID = ring.partition(of: ring.tokenSpace.token(of: GroupKeys.standard.head(of: group)))
+        guard !hasMajority(of: partition, where: isReachable) else { return request }
+        var hurried: GroupRequest = request
+        hurried.timeout = min(request.timeout, .milliseconds(500))
+        return hurried
+    }
+
     /// What groups have to know of the members' health.
     package var reachOfGroups: GroupEvent {
         .reachChanged(isMemberMissing: !ring.members.indices.allSatisfy(isReachable(at:)), isSick: sick.passesOver(own))

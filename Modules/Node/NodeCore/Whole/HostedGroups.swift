@@ -116,6 +116,10 @@ package final class HostedGroups {
     }
 
     func handle(_ event: GroupEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
+        var event: GroupEvent = event
+        if case .requested(let request, let group, let client) = event {
+            event = .requested(node.view.timed(request, for: group), group: group, client: client)
+        }
         plane.receive(event, at: now, into: &planeEffects)
         planeEffects.drain { execute($0, at: now, into: &effects) }
     }

@@ -159,7 +159,8 @@ final class GroupDriver: @unchecked Sendable {
                 return completion(.notApplied(GroupFailure(.tooLarge, reason)))
             }
             clients[client] = completion
-            plane.receive(.requested(request, group: group, client: client), at: now, into: &effects)
+            plane.receive(
+                .requested(view.timed(request, for: group), group: group, client: client), at: now, into: &effects)
         case .event(let event):
             plane.receive(event, at: now, into: &effects)
         case .ran(let results):

@@ -138,8 +138,8 @@ struct ForwardWork {
     /// Sends the write to the coordinator, and returns the time of the alarm.
     ///
     /// The timeout is a little less than the remaining time, so that the response arrives before the deadline. The
-    /// write takes its W along, because the coordinator may have another default. If this node's zone has no owner, that
-    /// is the usual majority, and not a local quorum of the coordinator's zone.
+    /// write takes its W along, because the coordinator may have another default. If this node's zone has no owner,
+    /// that is the usual majority, and not a local quorum of the coordinator's zone.
     ///
     /// - Parameter lateCount: How often this coordinator has rejected the write because its lease had ended. Each time,
     ///   the lease is four times as long.

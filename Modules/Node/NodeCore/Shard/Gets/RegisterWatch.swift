@@ -20,7 +20,8 @@ struct RegisterWatch {
 
     /// Returns `nil` unless the read has to be in that order: it is strict and of a majority, or strict for registers.
     ///
-    /// A local read can miss an atomic write anyway, so it never needs every holder. In a cut, no replica could catch up.
+    /// A local read can miss an atomic write anyway, so it never needs every holder. In a cut, no replica could catch
+    /// up.
     init?(
         of request: GetRequest, needing requirement: QuorumRequirement, in map: ReplicaMap, isLocal: Bool = false,
         _ standing: Standing
