@@ -192,17 +192,46 @@ import WireFormat
         }
     }
 
-    @Test func `a forwarded write is given back if its partition moves while it reads its site`() throws {
-        func view(members: UInt64) throws -> ClusterView {
-            let records = (1...members).map {
-                Member(
-                    id: NodeID(high: 0, low: $0), name: "\($0)", host: "h", port: 1, zone: $0 <= 3 ? "a" : "b",
-                    state: .up, holdings: .all(of: 16), softwareVersion: Member.ownSoftwareVersion)
-            }
-            let ring = HashRing(
-                Membership(records), configuration: try #require(RingConfiguration(partitions: 16, replicas: 6)))
-            return ClusterView(ring: ring, own: records[0].id, unreachable: [])
+    private func view(members: UInt64) throws -> ClusterView {
+        let records = (1...members).map {
+            Member(
+                id: NodeID(high: 0, low: $0), name: "\($0)", host: "h", port: 1, zone: $0 <= 3 ? "a" : "b",
+                state: .up, holdings: .all(of: 16), softwareVersion: Member.ownSoftwareVersion)
         }
+        let ring = HashRing(
+            Membership(records), configuration: try #require(RingConfiguration(partitions: 16, replicas: 6)))
+        return ClusterView(ring: ring, own: records[0].id, unreachable: [])
+    }
+
+    @Test(arguments: [2, 100]) func `writes that wait only for a silent site give up their places`(limit: Int) throws {
+        var (configuration, effects) = (ShardConfiguration(), Effects<RequestEffect>())
+        configuration.requestLimit = limit
+        var shard = RequestShard(configuration: configuration, view: try view(members: 6))
+        let token = shard.view.ring.tokenSpace.token(of: Self.key)
+        let placement = ReplicaPlan(view: shard.view, token: token, down: DownNodes()).placement
+        let put = PutRequest(key: Self.key, content: .tombstone, seeing: .seen(CausalContext()), options: .local)
+        var object = Object()
+        let dot = object.write(
+            .tombstone, timestamp: .zero, seeing: put.seeing, as: ActorID(node: shard.view.own, epoch: 1))
+        var events: [RequestEvent] = [
+            .replicaRequest(.coordinate(.plain(put), view: placement, lease: nil), from: .client(1))
+        ]
+        while !events.isEmpty {
+            shard.handle(events.removeFirst(), at: .zero, into: &effects)
+            for effect in effects.takeAll() {
+                if case .store(let call, .write) = effect {
+                    events += [.prepared(call, .written(object: object, dot: dot)), .committed(call, nil)]
+                } else if case .send(_, let node, let call) = effect, node.low <= 3 {
+                    events.append(.replicaResponse(call, .stored(durable: true)))
+                }
+            }
+        }
+        shard.handleAlarms(at: Instant(nanoseconds: configuration.fallbackDelay), into: &effects)
+        let hints = effects.takeAll().count { if case .store(_, .hint) = $0 { true } else { false } }
+        #expect((shard.workCount, hints) == (limit == 2 ? (0, 3) : (1, 0)))
+    }
+
+    @Test func `a forwarded write is given back if its partition moves while it reads its site`() throws {
         var shard = RequestShard(configuration: ShardConfiguration(), view: try view(members: 6))
         func handle(_ event: RequestEvent) -> [RequestEffect] {
             var effects = Effects<RequestEffect>()

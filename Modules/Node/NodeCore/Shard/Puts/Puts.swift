@@ -215,7 +215,12 @@ struct Puts {
     /// Handles the alarms that are due: deadlines, the times for restarts, and the ends of fallback delays.
     mutating func expire(_ context: inout ShardContext) {
         while let slot = works.popAlarm(at: context.now), let work = works[slot] {
-            if work.put.deadline <= context.now {
+            // Until a cut is detected, local writes that have their response wait for the other sites in vain. They
+            // leave hints early, rather than take the places of new ones.
+            let makesRoom: Bool =
+                work.plan.isLocal && work.coordination.hasReplied
+                && 2 * works.count >= context.configuration.requestLimit
+            if work.put.deadline <= context.now || makesRoom {
                 advance(slot, &context) { $0.coordination.expire() }
             } else if work.isStale {
                 restart(slot, work, &context)
