@@ -57,7 +57,8 @@ package final class WriteLedger: Sendable {
     private let state: Mutex<State>
 
     package init(keys: Int, valueByteCount: Int, run: UInt32 = .random(in: 0 ... .max)) {
-        (self.run, hasStamps, state) = (run, valueByteCount >= LoadValue.Stamp.byteCount, Mutex(State(nextKey: keys)))
+        (self.run, hasStamps) = (run, valueByteCount >= LoadValue.Stamp.byteCount)
+        state = Mutex(State(nextKey: keys))
     }
 
     // MARK: - Keys
