@@ -204,7 +204,8 @@ import WireFormat
     }
 
     @Test(arguments: [2, 100]) func `writes that wait only for a silent site give up their places`(limit: Int) throws {
-        var (configuration, effects) = (ShardConfiguration(), Effects<RequestEffect>())
+        var configuration = ShardConfiguration()
+        var effects = Effects<RequestEffect>()
         configuration.requestLimit = limit
         var shard = RequestShard(configuration: configuration, view: try view(members: 6))
         let token = shard.view.ring.tokenSpace.token(of: Self.key)

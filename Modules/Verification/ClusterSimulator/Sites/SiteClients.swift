@@ -216,7 +216,7 @@ final class SiteClients {
             if object.siblings.count > 1, ofSites.contains(where: { $0 === key }) {
                 throw Violation(.healthyKeysAreRegisters, "the writes of one site have left siblings", key: key.name)
             }
-            guard thenWrites else { return }
+            guard thenWrites, call.host.node != nil else { return }
             var origin: SiteHistory.Origin = call.origin
             origin.began = world.now
             write(key, context: object.context, of: client, at: call.host, origin)
