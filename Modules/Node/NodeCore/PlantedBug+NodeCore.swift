@@ -113,6 +113,8 @@ extension PlantedBug {
     package static var strictReadLeavesSite: PlantedBug { PlantedBug() }
     /// A local read of a key with a register returns only what the proposer's majority has.
     package static var proposerHidesLocalWrites: PlantedBug { PlantedBug() }
+    /// The time in which a site was cut off counts for the eviction of its members.
+    package static var cutCountsAsAbsence: PlantedBug { PlantedBug() }
     /// A put that replicas have refused succeeds, whatever has replaced it.
     package static var refusedPutIsAcknowledged: PlantedBug { PlantedBug() }
     /// A node reports a quorum that includes a member which does not vote.

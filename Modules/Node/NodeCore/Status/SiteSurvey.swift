@@ -3,7 +3,7 @@ import Ring
 import StateMachines
 import WireFormat
 
-/// Describes the zones of a cluster as sites, for the status. No request depends on it.
+/// Describes the zones of a cluster as sites, for the status and for evictions. No request depends on it.
 ///
 /// Two or more zones are sites if there are three replicas for each, or if this node uses local quorums by default.
 struct SiteSurvey {

@@ -222,7 +222,7 @@ enum PlantedBugList {
             .localQuorums,
             [
                 .localWriteReadsNothing, .strictWriteCountsOtherSites, .strictReadLeavesSite, .claimIgnoresLocalWrites,
-                .removalIgnoresLocalWrites, .proposerHidesLocalWrites, .localWriteAsksForReports,
+                .removalIgnoresLocalWrites, .proposerHidesLocalWrites, .localWriteAsksForReports, .cutCountsAsAbsence,
             ]
         ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),

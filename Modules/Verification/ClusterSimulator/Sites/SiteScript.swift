@@ -25,6 +25,8 @@ struct SiteScript {
         case register
         /// A write of the other site has reached only an owner that the coordinator does not read.
         case crossingWrites
+        /// After a cut that is longer than `--evict-after`, one member returns a little later than the others.
+        case slowReturn
         /// The link is cut for an hour.
         case longCut
     }
@@ -39,9 +41,10 @@ struct SiteScript {
     private let owners: [SimulatedHost]
 
     static func run(_ way: Way, seed: UInt64) -> Violation? {
-        let sites = SiteCluster(sizes: way == .eviction || way == .longCut ? [5, 3] : [3, 3], seed: seed) {
+        let evicts: Bool = [.eviction, .slowReturn, .longCut].contains(way)
+        let sites = SiteCluster(sizes: evicts ? [5, 3] : [3, 3], seed: seed) {
             ($0.repair.period, $0.reaping.period) = (nil, way == .longCut ? .seconds(60) : nil)
-            if way == .eviction || way == .longCut { ($0.evictAfter, $0.hintLimit) = (.seconds(30), hintLimit) }
+            if evicts { ($0.evictAfter, $0.hintLimit) = (.seconds(30), hintLimit) }
         }
         return sites.play { () throws(Violation) in
             let script = SiteScript(sites: sites, owners: sites.owners(of: key, at: 0))
@@ -53,6 +56,7 @@ struct SiteScript {
             case .eviction: try script.outlastEviction()
             case .register: try script.readBesideRegister()
             case .crossingWrites: try script.crossWrites()
+            case .slowReturn: try script.returnSlowly()
             case .longCut: try script.cutForAnHour()
             }
         }
@@ -156,6 +160,17 @@ struct SiteScript {
         guard case .written(let dot, _) = cluster.ask(Self.put("local"), of: owners[0].index), dot.counter == 1 else {
             throw Violation(.localWritesAreStoredOnce, "a write of another site has caused a second write")
         }
+    }
+
+    private func returnSlowly() throws(Violation) {
+        sites.cut(1)
+        cluster.run(for: 90_000)
+        let late: SimulatedHost = sites.hosts(at: 1)[0]
+        world.end(late, by: .kill)
+        sites.heal()
+        cluster.run(for: 15_000)
+        try cluster.restart(late)
+        try sites.checkMembers()
     }
 
     private func cutForAnHour() throws(Violation) {
