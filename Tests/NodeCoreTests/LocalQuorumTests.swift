@@ -122,14 +122,10 @@ import WireFormat
         }
     }
 
-    @Test func `a listing that begins a feed needs the usual majority`() {
-        withSites { sites in
-            sites.cut(1)
-            sites.cluster.run(for: 15_000)
-            let numbers = [false, true].map { sites.cluster.submit(RangeRequest(beginsFeed: $0), to: 0) }
-            sites.cluster.run(for: 10_000)
-            let haveFailed = numbers.map { if case .failed = sites.cluster.answers[$0] { true } else { false } }
-            #expect(haveFailed == [false, true])
+    @Test func `a local listing scans its site, unless it begins a feed`() throws {
+        for beginsFeed in [false, true] {
+            var draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .local, view: try view(members: 6))
+            #expect(draft.plan(.replicas).count == (beginsFeed ? 6 : 3))
         }
     }
 
@@ -280,7 +276,10 @@ import WireFormat
             try sites.cluster.restart(sites.world.hosts[1])
             sites.world.end(sites.world.hosts[2], by: .kill)
             sites.cluster.run(for: 15_000)
-            #expect(failure(of: sites.cluster.ask(Self.put(RequestOptions(sloppy: false)), of: 0)) == nil)
+            let strict = RequestOptions(sloppy: false)
+            for request in [Self.put(strict), .get(GetRequest(key: Self.key, options: strict))] {
+                #expect(failure(of: sites.cluster.ask(request, of: 0)) == nil)
+            }
         }
         #expect(violation == nil)
     }
