@@ -91,9 +91,9 @@ final class SiteClients {
         while sites.cluster.advance(until: end) {
             if sites.cluster.hasResponses { try collect() }
         }
-        // Those whose node has ended get no response.
+        // Those whose node has ended get no response. A node that pauses responds late.
         for (client, call) in calls.enumerated() {
-            guard let call, call.origin.began + 2 * Self.timeout < world.now else { continue }
+            guard let call, max(call.origin.began, call.host.busyUntil) + 2 * Self.timeout < world.now else { continue }
             calls[client] = nil
             if call.host.ended < call.origin.began { throw Violation(.answeredInTime, "a request has no response") }
             if case .write(let key, let write) = call.task { key.end(write) }
