@@ -406,8 +406,8 @@ let package = Package(
         tests(
             "ClusterLoadGenerator",
             [
-                "StateMachines", "Causality", "Coordinator", "WireFormat", "RPC", "PortFixture", nioCore, nioPosix,
-                logging,
+                "StateMachines", "Causality", "Coordinator", "KeyQueries", "Ring", "WireFormat", "RPC", "PortFixture",
+                nioCore, nioPosix, logging,
             ]),
         .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),

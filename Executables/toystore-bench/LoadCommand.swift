@@ -33,7 +33,7 @@ struct LoadCommand: AsyncParsableCommand {
     var tokenFile: String?
     @Option(name: .customLong("tls-ca"), help: ArgumentHelp("With a token: the CA of the nodes.", valueName: "file"))
     var authorityFile: String?
-    @Flag(help: "With --target: delete the keys of the load afterwards.") var removeKeys: Bool = false
+    @Flag(help: "With --target: delete the keys that it has written.") var removeKeys: Bool = false
 
     @OptionGroup(title: "Load") var load: LoadOptions
     @OptionGroup(title: "Nodes in this process") var nodes: NodeOptions
@@ -98,6 +98,7 @@ struct LoadCommand: AsyncParsableCommand {
             print(output.json ? try report.json : report.text, terminator: "")
             try histogram?.write(tally, of: load.mix)
             if let flaw = report.flaw { throw flaw }
+            if removeKeys, report.keysLeft != 0 { throw LoadReport.Flaw(description: "not all keys were deleted") }
         } catch {
             await cluster?.stop()
             throw error
@@ -125,12 +126,11 @@ struct LoadCommand: AsyncParsableCommand {
         interruption.perform { run.stop() }
         defer { if given == nil { interruption.end() } }
         let progress = ProgressLine(run)
-        var written: LoadTally = LoadTally()
+        var writing: LoadResult = LoadResult()
         var omitted: Int?
         if plan.mix.reads, !load.noPreload, !interruption.hasHappened {
             let limit = plan.writingLimit.map { " for at most \(TimeArgument($0))" } ?? ""
-            let writing = await progress.during("writing \(plan.keys) keys\(limit)") { await run.writeAllKeys() }
-            written = writing.tally
+            writing = await progress.during("writing \(plan.keys) keys\(limit)") { await run.writeAllKeys() }
             // Gets of absent keys are cheaper, and would flatter the result.
             if plan.writingLimit != nil, let firstUnsent = writing.firstUnsentKey {
                 let kept = max(1, firstUnsent)
@@ -142,9 +142,7 @@ struct LoadCommand: AsyncParsableCommand {
         if !interruption.hasHappened {
             result = await progress.during("measuring") { [keys = plan.keys] in await run.measure(keys: keys) }
         }
-        // Some of the omitted keys were sent too.
-        var left: Int = max(run.keyCount, plan.keys + (omitted ?? 0))
-        if load.noPreload, plan.mix.operations.allSatisfy({ $0 == .get }) { left = 0 }
+        var left: Int = cluster == nil ? max(writing.writtenKeyEnd, result.writtenKeyEnd) : 0
         if removeKeys {
             let deletion: LoadResult = await progress.during("deleting \(left) keys") { [left] in
                 await run.deleteKeys(left)
@@ -154,18 +152,18 @@ struct LoadCommand: AsyncParsableCommand {
         interruption.perform {}
         await run.close()
         if interruption.hasHappened, result.tally.answeredInTime == 0, result.tally.failures == 0 {
-            throw LoadReport.Flaw(description: "interrupted before anything was measured")
+            let keys: String = left > 0 ? "; keys left: \(LoadReport.describe(keysLeft: left))" : ""
+            throw LoadReport.Flaw(description: "interrupted before anything was measured" + keys)
         }
         var report = LoadReport(
             result, plan: plan,
             cluster: cluster?.description ?? target.map(\.description).joined(separator: ", "),
-            isOwnCluster: cluster != nil, unwrittenKeys: written.failures, omittedKeys: omitted)
+            isOwnCluster: cluster != nil, unwrittenKeys: writing.tally.failures, omittedKeys: omitted)
         if cluster == nil { report.keysLeft = left }
         report.readsMustBeCurrent = table.map { table in
             QuorumPromise(
                 options: plan.options, members: table.nodes.count,
-                replicas: table.replicas(of: RequestMaker.key(0)).count, hasLocalDefaults: result.hasLocalDefaults,
-                hasSeenTrouble: written.hasSeenTrouble || result.tally.hasSeenTrouble
+                replicas: table.replicas(of: RequestMaker.key(0)).count, hasLocalDefaults: result.hasLocalDefaults
             ).holds
         }
         return (report, result.tally)

@@ -50,6 +50,8 @@ struct LoadReport: Codable {
     let nodesInProcess: Bool
     /// The nodes that no longer answered at the end.
     let lostNodes: [String]
+    /// The members that a routed load has never reached.
+    let unreachedMembers: [String]?
     /// What has ended in each second.
     let timeline: [LoadTimeline.Second]?
     /// What the reads have got that they should not have.
@@ -98,6 +100,7 @@ struct LoadReport: Codable {
         generatorMicrosecondsPerOperation = answers > 0 ? Double(result.generatorTime) / 1000 / answers : nil
         nodesInProcess = isOwnCluster
         lostNodes = result.lostTargets.map(\.description).sorted()
+        unreachedMembers = plan.routes == nil ? nil : result.unreachedMembers.map(\.description).sorted()
         (timeline, faults) = (tally.timeline.seconds(within: result.window), tally.faults)
     }
 
@@ -124,6 +127,11 @@ struct LoadReport: Codable {
     private static func describe(_ faults: ReadFaults) -> String {
         [(faults.wrong, "wrong"), (faults.missing, "missing"), (faults.old, "old")]
             .map { "\(NumberText.grouped($0.0)) \($0.1)" }.joined(separator: ", ")
+    }
+
+    static func describe(keysLeft count: Int) -> String {
+        "\(String(buffer: RequestMaker.key(0))) to \(String(buffer: RequestMaker.key(count - 1))); "
+            + "toystore delete --prefix \(RequestMaker.prefix) deletes them"
     }
 
     /// Describes the load in words.
@@ -175,7 +183,11 @@ struct LoadReport: Codable {
         notes += TimelineChart(seconds: timeline ?? []).notes
         if let faults, operations.contains(where: { ["get", "scan"].contains($0.name) }) {
             let excuse: String =
-                faults != ReadFaults() && readsMustBeCurrent == false ? "; the quorums allow the last two" : ""
+                switch readsMustBeCurrent {
+                case _ where faults.missing + faults.old == 0, true?: ""
+                case false?: "; the quorums allow the last two"
+                case nil: "; no target has sent its routing table, so it is unknown whether the quorums allow these"
+                }
             notes.append(("values read", Self.describe(faults) + excuse))
         }
         for operation in operations where !operation.failures.isEmpty {
@@ -192,6 +204,10 @@ struct LoadReport: Codable {
         }
         if !lostNodes.isEmpty {
             notes.append(("lost", lostNodes.joined(separator: ", ")))
+        }
+        if let unreachedMembers, !unreachedMembers.isEmpty {
+            notes.append(
+                ("not reached", unreachedMembers.joined(separator: ", ") + "; other replicas got the requests"))
         }
         if unsent > 0 {
             notes.append(
@@ -212,15 +228,7 @@ struct LoadReport: Codable {
             let count = NumberText.grouped(omittedKeys)
             notes.append(("left out", "\(count) more keys were not written in time; --keys lifts the time limit"))
         }
-        if let keysLeft, keysLeft > 0 {
-            let (first, last) = (RequestMaker.key(0), RequestMaker.key(keysLeft - 1))
-            notes.append(
-                (
-                    "keys left",
-                    "\(String(buffer: first)) to \(String(buffer: last)); --remove-keys deletes them after a run, "
-                        + "and toystore delete --prefix \(RequestMaker.prefix) now"
-                ))
-        }
+        if let keysLeft, keysLeft > 0 { notes.append(("keys left", Self.describe(keysLeft: keysLeft))) }
         if let each = cpuMicrosecondsPerOperation, let own = generatorMicrosecondsPerOperation {
             let share =
                 nodesInProcess

@@ -7,8 +7,6 @@ struct QuorumPromise {
     let replicas: Int
     /// Whether any node has `--read local` or `--write local`. Other defaults are taken for majorities.
     let hasLocalDefaults: Bool
-    /// Whether fallback nodes may have counted for any request.
-    let hasSeenTrouble: Bool
 
     var holds: Bool {
         let levels: [QuorumLevel] = [options.readLevel, options.writeLevel].map {
@@ -16,6 +14,7 @@ struct QuorumPromise {
         }
         guard !levels.contains(.local), levels.reduce(0, { $0 + $1.size.resolved(owners: replicas) }) > replicas
         else { return false }
-        return !options.sloppy || members <= replicas || !hasSeenTrouble
+        // A client cannot tell whether fallback nodes have counted for its request.
+        return !options.sloppy || members <= replicas
     }
 }

@@ -13,6 +13,8 @@ struct ToystoreBench: AsyncParsableCommand {
             EXAMPLES:
               Three nodes in this process, closed loop, puts and gets:
                 toystore-bench
+              YCSB's workload B, with each request sent to its key's first owner:
+                toystore-bench --workload b --route
               A running cluster, with 20,000 new requests each second:
                 toystore-bench --target 127.0.0.1:7400 --target 127.0.0.2:7400 --rate 20000
               The cost of a lookup in the ring:
@@ -21,7 +23,8 @@ struct ToystoreBench: AsyncParsableCommand {
             EXIT STATUS:
               0  done, even if some requests failed: the table shows how many
               2  wrong usage
-              3  no request, no put or no get was answered, or a node no longer answered at the end
+              3  no request, no put or no get was answered, a node no longer answered at the end, a read got what \
+            it should not have, or --remove-keys has left keys
               4  not all of the output could be written
             """,
         version: NodeServer.version, subcommands: [LoadCommand.self, RingCommand.self],

@@ -1,6 +1,7 @@
 import Causality
 import ClusterLoadGenerator
 import Coordinator
+import KeyQueries
 import Logging
 import NIOCore
 import NIOPosix
@@ -25,6 +26,8 @@ final class FakeNode: Sendable {
         case hangingUp(after: Int)
         /// Every response is malformed.
         case babbling
+        /// As `proper`, but a scan finds only the key with this number.
+        case listing(only: Int)
     }
 
     let endpoint: Endpoint
@@ -37,6 +40,7 @@ final class FakeNode: Sendable {
         let keys = Mutex<[String: Int]>([:])
         let requests = Atomic(0)
         let largestBatch = Mutex(0)
+        let putsWithContext = Atomic(0)
     }
 
     init(_ manner: Manner) async throws {
@@ -57,6 +61,7 @@ final class FakeNode: Sendable {
     var writes: [String: Int] { memory.keys.withLock { $0 } }
     /// The number of received requests.
     var requests: Int { memory.requests.load(ordering: .relaxed) }
+    var putsWithContext: Int { memory.putsWithContext.load(ordering: .relaxed) }
     /// The most requests that arrived on one connection in one read.
     var largestBatch: Int { memory.largestBatch.withLock { $0 } }
 
@@ -112,16 +117,18 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
         batch += 1
         memory.largestBatch.withLock { $0 = max($0, batch) }
         let number = memory.requests.add(1, ordering: .relaxed).newValue
+        if case .listing(let only) = manner, frame.kind == .keys { return list(only, frame.requestID, connection) }
         var payload = frame.payload
         guard let request = try? Request(decoding: &payload) else { return connection.close() }
         var response = Response.absent
         if case .put(let put) = request {
             memory.keys.withLock { $0[String(buffer: put.key), default: 0] += 1 }
+            if case .seen = put.seeing { memory.putsWithContext.add(1, ordering: .relaxed) }
             response = .written(
                 dot: Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 1), object: nil)
         }
         switch manner {
-        case .proper: reply(response, frame.requestID, connection)
+        case .proper, .listing: reply(response, frame.requestID, connection)
         case .failing(let failure): reply(.failed(failure), frame.requestID, connection)
         case .silent: break
         case .babbling:
@@ -155,6 +162,15 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
     }
 
     func connectionClosed(_ connection: RPCConnection, reason: ConnectionCloseReason) {}
+
+    private func list(_ key: Int, _ id: UInt64, _ connection: RPCConnection) {
+        var (page, object) = (ListedRange(time: 0), Object())
+        object.write(
+            .value(ByteBuffer(), contentType: ""), timestamp: .zero, seeing: .seen(CausalContext()),
+            as: ActorID(node: NodeID(high: 1, low: 2), epoch: 1))
+        page.entries = [KeyState(key: RequestMaker.key(key), object: object)]
+        _ = connection.send(kind: .keys, flags: .reply, requestID: id) { QueryAnswer.range(page).encode(into: &$0) }
+    }
 
     private func reply(_ response: Response, _ id: UInt64, _ connection: RPCConnection) {
         _ = connection.send(kind: .request, flags: .reply, requestID: id) {

@@ -17,6 +17,8 @@ struct LoadRunTests {
         } _: { run, node in
             let result = await run.writeAllKeys()
             #expect(result.tally.puts.latencies.count == 500 && result.firstUnsentKey == nil)
+            #expect(result.writtenKeyEnd == 500)
+            #expect(result.tally.timeline.seconds.map(\.operations).reduce(0, +) == result.tally.answeredInTime)
             #expect(result.tally.failures == 0 && node.largestBatch <= 16)
             #expect(node.writes.count == 500 && node.writes.values.allSatisfy { $0 == 1 })
         }
@@ -48,6 +50,25 @@ struct LoadRunTests {
             _ = await run.writeAllKeys()
             let tally = try await run.measure(until: node, hasReceived: 100).tally
             #expect(tally.faults == ReadFaults(missing: node.requests - 10))
+        }
+    }
+
+    @Test func `the keys that a scan skips are missing`() async throws {
+        try await withLoad(.listing(only: 999_999)) {
+            ($0.keys, $0.valueByteCount, $0.mix, $0.duration) = (10, 0, OperationMix(.e), .seconds(3600))
+        } _: { run, node in
+            _ = await run.writeAllKeys()
+            let tally = try await run.measure(until: node, hasReceived: 100).tally
+            #expect(tally[.scan].latencies.count > 0 && tally.faults.missing >= tally[.scan].latencies.count)
+        }
+    }
+
+    @Test func `the put of a read-modify-write has the context of its read`() async throws {
+        try await withLoad(.proper) {
+            ($0.mix, $0.duration) = (OperationMix(.f), .seconds(3600))
+        } _: { run, node in
+            let tally = try await run.measure(until: node, hasReceived: 100).tally
+            #expect(node.putsWithContext > 0 && node.putsWithContext == tally[.readModifyWrite].latencies.count)
         }
     }
 

@@ -146,6 +146,17 @@ struct RequestMakerTests {
         #expect(abs(Double(sorted[0]) / Double(sorted[1]) - 1.99) < 0.15)
     }
 
+    @Test(arguments: [RequestFailure.Outcome.notApplied, .unknown])
+    func `only a write that has certainly failed lets later ones be numbered`(outcome: RequestFailure.Outcome) {
+        let ledger = WriteLedger(keys: 1, valueByteCount: 100)
+        var maker = RequestMaker(
+            plan, keys: .random(count: 1), mix: .putOnly, ledger: ledger, generator: SeededGenerator(seed: 1))
+        _ = maker.draw()
+        _ = LoadAnswer.failed(.timeout, outcome).settle(maker.current, in: ledger)
+        ledger.endWrite(ledger.beginWrite(of: 0), isAcknowledged: true)
+        #expect(ledger.floor(of: 0) == (outcome == .unknown ? 1 : 2))
+    }
+
     @Test("A mix is parsed from put, get, or two shares")
     func mixes() {
         #expect(OperationMix("put") == .putOnly)

@@ -62,4 +62,18 @@ import Testing
         #expect(judge(object(LoadValue.Stamp(key: 4, run: 7, write: 1))) == ReadFaults(wrong: 1))
         #expect(judge(object(LoadValue.Stamp(key: 3, run: 8, write: 0))) == ReadFaults())
     }
+
+    @Test func `a changed value of an earlier run is wrong`() {
+        #expect(judge(object(LoadValue.Stamp(key: 3, run: 8, write: 1), changing: 30)) == ReadFaults(wrong: 1))
+    }
+
+    @Test func `a value that never had a stamp is at worst old`() {
+        var counter = Object()
+        counter.write(
+            .value(ByteBuffer(string: "1234567890123456789"), contentType: ""), timestamp: .zero,
+            seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 1, low: 1), epoch: 1))
+        #expect(judge(counter) == ReadFaults())
+        _ = write()
+        #expect(judge(counter) == ReadFaults(old: 1))
+    }
 }

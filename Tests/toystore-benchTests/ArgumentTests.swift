@@ -59,6 +59,12 @@ struct ArgumentTests {
         #expect(open.duration == .seconds(3) && open.warmup == .zero && open.seed == 8)
     }
 
+    @Test func `a workload has YCSB's skew and size, unless others are given`() throws {
+        let usual = try LoadCommand.parse(["--workload", "a"]).plan(targets: [])
+        let other = try LoadCommand.parse(["--workload", "a", "--skew", "0", "--value-size", "20"]).plan(targets: [])
+        #expect(usual.skew == 0.99 && usual.valueByteCount == 1000 && other.skew == 0 && other.valueByteCount == 20)
+    }
+
     @Test func `R and W can be local, and the report says so`() throws {
         let plan = try LoadCommand.parse(["--r", "local", "--w", "local"]).plan(targets: [])
         #expect(plan.options == .local && LoadReport.describe(plan).hasSuffix("R local, W local"))

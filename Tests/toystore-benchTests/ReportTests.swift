@@ -37,16 +37,12 @@ struct ReportTests {
     }
 
     @Test func `reads must be current if their quorums meet, and no fallback can have counted`() {
-        func holds(_ options: RequestOptions, members: Int = 3, isLocal: Bool = false, hasTrouble: Bool = false) -> Bool
-        {
-            QuorumPromise(
-                options: options, members: members, replicas: 3, hasLocalDefaults: isLocal, hasSeenTrouble: hasTrouble
-            ).holds
+        func holds(_ options: RequestOptions, members: Int = 3, isLocal: Bool = false) -> Bool {
+            QuorumPromise(options: options, members: members, replicas: 3, hasLocalDefaults: isLocal).holds
         }
-        #expect(holds(RequestOptions(), hasTrouble: true) && holds(RequestOptions(), members: 5))
+        #expect(holds(RequestOptions()) && !holds(RequestOptions(), members: 5))
         #expect(holds(RequestOptions(read: .one, write: .all)) && !holds(RequestOptions(read: .one)))
-        #expect(!holds(RequestOptions(), members: 5, hasTrouble: true))
-        #expect(holds(RequestOptions(sloppy: false), members: 5, hasTrouble: true))
+        #expect(holds(RequestOptions(sloppy: false), members: 5))
         #expect(!holds(.local) && !holds(RequestOptions(), isLocal: true))
     }
 
@@ -82,13 +78,33 @@ struct ReportTests {
             (3, 5, #"["n:1"]"#, "n:1 no longer answered at the end"),
         ] as [(Int, Int, String, String?)])
     func flaws(puts: Int, gets: Int, lostNodes: String, expected: String?) throws {
+        #expect(try report(puts: puts, gets: gets, lostNodes: lostNodes).flaw?.description == expected)
+    }
+
+    @Test(arguments: ["true", "false", "null"])
+    func `a wrong value is always a flaw, and an old one only against a promise`(promise: String) throws {
+        func report(wrong: Int, old: Int) throws -> LoadReport {
+            try self.report(
+                adding:
+                    #""faults": {"wrong": \#(wrong), "missing": 0, "old": \#(old)}, "readsMustBeCurrent": \#(promise),"#
+            )
+        }
+        #expect(try report(wrong: 1, old: 0).flaw != nil && report(wrong: 0, old: 0).flaw == nil)
+        let old = try report(wrong: 0, old: 1)
+        #expect(
+            (old.flaw != nil) == (promise == "true") && old.text.contains("the quorums allow") == (promise != "true"))
+    }
+
+    private func report(puts: Int = 3, gets: Int = 5, lostNodes: String = "[]", adding fields: String = "") throws
+        -> LoadReport
+    {
         let json = """
             {"cluster": "", "load": "", "machine": {"cores": 2, "model": "m"}, "seconds": 1, "unsent": 0, "absent": 0,
-             "unknown": 0, "mostUnknownOfOneConnection": 0, "longestGap": 0,
+             "unknown": 0, "mostUnknownOfOneConnection": 0, "longestGap": 0, \(fields)
              "unwrittenKeys": 0, "cpuSeconds": 1, "nodesInProcess": false, "lostNodes": \(lostNodes), "operations": [
               {"name": "put", "operations": \(puts), "perSecond": 1, "failures": {"timeout": 1}},
               {"name": "get", "operations": \(gets), "perSecond": 1, "failures": {}}]}
             """
-        #expect(try JSONDecoder().decode(LoadReport.self, from: Data(json.utf8)).flaw?.description == expected)
+        return try JSONDecoder().decode(LoadReport.self, from: Data(json.utf8))
     }
 }

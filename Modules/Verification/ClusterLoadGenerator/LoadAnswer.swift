@@ -6,7 +6,7 @@ import StateMachines
 import WireFormat
 
 /// The response to a request of a load.
-enum LoadAnswer {
+package enum LoadAnswer {
     case written
     /// The object of a read, or `nil` if the key is absent.
     case read(Object?)
@@ -43,7 +43,7 @@ enum LoadAnswer {
     }
 
     /// Tells the ledger the outcome of a write, or has it judge that of a read.
-    func settle(_ request: LoadRequest, in ledger: WriteLedger) -> ReadFaults {
+    package func settle(_ request: LoadRequest, in ledger: WriteLedger) -> ReadFaults {
         switch (self, request.ticket) {
         case (.written, let ticket?):
             ledger.endWrite(ticket, isAcknowledged: true)

@@ -16,6 +16,7 @@ final class LoadConnection: RPCConnectionDelegate {
     let endpoint: Endpoint
     /// The number of its writes in this phase that have failed, and may have been applied.
     var unknownCount = 0
+    private(set) var hasEverOpened: Bool = false
     private let dialer: PeerDialer
     private let logger: Logger
     // The worker owns its connections, and outlives them.
@@ -93,6 +94,7 @@ final class LoadConnection: RPCConnectionDelegate {
     // MARK: RPCConnectionDelegate
 
     func connectionOpened(_ connection: RPCConnection) {
+        hasEverOpened = true
         opening?.succeed()
         opening = nil
         if connection.remote?.features.isDisjoint(with: [.readsLocally, .writesLocally]) == false {
@@ -136,11 +138,13 @@ final class LoadConnection: RPCConnectionDelegate {
         } else {
             logger.notice("connection to \(endpoint) lost, reconnecting: \(reason)")
             worker.connectionLost()
-            worker.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) {
-                guard !self.isEnding else { return }
-                self.open()
-            }
         }
+        worker.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) {
+            guard !self.isEnding else { return }
+            self.open()
+        }
+        // With routes, this connection may have had all requests, so that no response would begin another.
+        worker.fill(self)
         worker.readComplete()
     }
 }

@@ -18,9 +18,10 @@ struct LoadConnections {
             }
             return
         }
-        // All requests of a closed loop can be for one member.
         let count: Int = plan.connectionCount / plan.threads
-        let limit: Int = min(plan.pace.inFlightLimit * count, LoadPlan.inFlightLimit)
+        var limit: Int = plan.pace.inFlightLimit
+        // All requests of a closed loop can be for one member.
+        if case .closed = plan.pace { limit = min(limit * count, LoadPlan.inFlightLimit) }
         all = (0..<count).map { connect(routes.nodes[$0 % routes.nodes.count].endpoint, limit) }
     }
 

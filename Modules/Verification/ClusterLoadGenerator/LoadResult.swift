@@ -15,6 +15,10 @@ package struct LoadResult: Sendable {
 
     /// The nodes that no longer responded at the end.
     package private(set) var lostTargets: Set<Endpoint> = []
+    /// The members of the routes that have never responded. Their requests went to other replicas.
+    package private(set) var unreachedMembers: Set<Endpoint> = []
+    /// One more than the highest number of a key that may have been written.
+    package private(set) var writtenKeyEnd: Int = 0
     /// Whether any node has `--read local` or `--write local`.
     package private(set) var hasLocalDefaults: Bool = false
     /// The lowest number of a key that was not sent, if the writing of all keys has ended early.
@@ -35,6 +39,8 @@ package struct LoadResult: Sendable {
         processTime = max(processTime, outcome.processTime)
         generatorTime += outcome.threadTime
         lostTargets.formUnion(outcome.lostTargets)
+        unreachedMembers.formUnion(outcome.unreachedMembers)
+        writtenKeyEnd = max(writtenKeyEnd, outcome.writtenKeyEnd)
         hasLocalDefaults = hasLocalDefaults || outcome.hasLocalDefaults
         if let key = outcome.firstUnsentKey { firstUnsentKey = min(key, firstUnsentKey ?? key) }
     }

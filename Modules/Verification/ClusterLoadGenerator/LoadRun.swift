@@ -75,9 +75,6 @@ package final class LoadRun: Sendable {
         }
     }
 
-    /// The number of keys that the run may have written. Inserts add to it.
-    package var keyCount: Int { ledger.keyCount }
-
     /// Deletes so many keys, from the first on.
     package func deleteKeys(_ count: Int) async -> LoadResult {
         let plan: LoadPlan = plan

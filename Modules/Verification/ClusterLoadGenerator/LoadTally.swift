@@ -85,8 +85,6 @@ package struct LoadTally: Sendable {
     package var timeline: LoadTimeline = LoadTimeline()
     /// The faults of all reads, also those before the measured time.
     package var faults: ReadFaults = ReadFaults()
-    /// Whether any request has failed, or has taken so long that fallback nodes may have counted for it.
-    package var hasSeenTrouble: Bool = false
     /// The number of successful reads that found no value.
     package var absent = 0
     /// The number of requests of an open loop that were due but could not be sent in time, for lack of room.
@@ -130,7 +128,6 @@ package struct LoadTally: Sendable {
         for operation in LoadOperation.allCases { change(operation) { $0.add(other[operation]) } }
         timeline.add(other.timeline)
         faults.add(other.faults)
-        hasSeenTrouble = hasSeenTrouble || other.hasSeenTrouble
         absent += other.absent
         unsent += other.unsent
         unknown += other.unknown

@@ -20,15 +20,6 @@ package struct LoadValue {
             (self.key, self.run, self.write) = (key, run, write)
         }
 
-        /// Reads the stamp of a value. Returns `nil` if that has none, or was changed.
-        package init?(of value: ByteBuffer) {
-            var rest: ByteBuffer = value
-            guard let (key, run, write, sum) = rest.readMultipleIntegers(as: (UInt32, UInt32, UInt32, UInt32).self)
-            else { return nil }
-            self.init(key: key, run: run, write: write)
-            guard sum == checksum(withNoise: Murmur3.hash128(rest).0) else { return nil }
-        }
-
         fileprivate func checksum(withNoise hash: UInt64) -> UInt32 {
             let mixed: UInt64 = Murmur3.finish(hash ^ (UInt64(key) << 32 | UInt64(run)))
             return UInt32(truncatingIfNeeded: Murmur3.finish(mixed ^ UInt64(write)))
@@ -45,6 +36,15 @@ package struct LoadValue {
         bytes.moveWriterIndex(to: byteCount)
         let noise: ByteBuffer? = bytes.getSlice(at: Stamp.byteCount, length: byteCount - Stamp.byteCount)
         noiseHash = Murmur3.hash128(noise ?? ByteBuffer()).0
+    }
+
+    /// Reads the first bytes of a value as a stamp, and checks its sum. Returns `nil` if the value is too short.
+    static func stamp(of value: ByteBuffer) -> (Stamp, isIntact: Bool)? {
+        var rest: ByteBuffer = value
+        guard let (key, run, write, sum) = rest.readMultipleIntegers(as: (UInt32, UInt32, UInt32, UInt32).self)
+        else { return nil }
+        let stamp: Stamp = Stamp(key: key, run: run, write: write)
+        return (stamp, sum == stamp.checksum(withNoise: Murmur3.hash128(rest).0))
     }
 
     /// Changes the stamp, without an allocation if nothing else refers to the ``bytes``.

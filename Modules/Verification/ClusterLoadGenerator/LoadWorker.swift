@@ -45,7 +45,10 @@ final class LoadWorker {
         var processTime: Int64 = 0
         /// The nodes that no longer responded when the phase ended.
         var lostTargets: Set<Endpoint> = []
+        /// The members of the routes that have never responded.
+        var unreachedMembers: Set<Endpoint> = []
         var firstUnsentKey: Int?
+        var writtenKeyEnd: Int = 0
         var hasLocalDefaults: Bool = false
     }
 
@@ -75,8 +78,6 @@ final class LoadWorker {
 
     /// How long an open loop without room waits before it tries again, unless a response comes first.
     private static let retryPause = TimeAmount.milliseconds(1)
-    /// The time after which a node uses fallback nodes for replicas that are silent, in nanoseconds.
-    private static let fallbackDelay: Int64 = 300_000_000
 
     init(_ plan: LoadPlan, index: Int, ledger: WriteLedger, eventLoop: any EventLoop) {
         (self.plan, self.ledger) = (plan, ledger)
@@ -90,7 +91,7 @@ final class LoadWorker {
         Instant(nanoseconds: Int64(truncatingIfNeeded: NIODeadline.now().uptimeNanoseconds))
     }
 
-    /// Opens this worker's share of the connections.
+    /// Opens this worker's share of the connections. With routes, one is enough, because a member may be down.
     func connect(with dialer: PeerDialer, logger: Logger) -> EventLoopFuture<Void> {
         pool = LoadConnections(plan, index: index) {
             LoadConnection(to: $0, with: dialer, inFlightLimit: $1, worker: self, logger: logger)
@@ -100,7 +101,10 @@ final class LoadWorker {
             connection.open(opening)
             return opening.futureResult
         }
-        return EventLoopFuture.andAllSucceed(openings, on: eventLoop)
+        guard plan.routes != nil else { return EventLoopFuture.andAllSucceed(openings, on: eventLoop) }
+        return EventLoopFuture.whenAllComplete(openings, on: eventLoop).flatMapThrowing { results in
+            if results.allSatisfy({ (try? $0.get()) == nil }) { try results.first?.get() }
+        }
     }
 
     func close() {
@@ -198,7 +202,9 @@ final class LoadWorker {
         self.finished = nil
         endCounting()
         for connection in connections {
-            if !connection.isAnswered {
+            if !connection.hasEverOpened {
+                outcome.unreachedMembers.insert(connection.endpoint)
+            } else if !connection.isAnswered {
                 outcome.lostTargets.insert(connection.endpoint)
             }
             connection.abandon()
@@ -208,6 +214,7 @@ final class LoadWorker {
             connection.unknownCount = 0
         }
         (outcome.firstUnsentKey, outcome.hasLocalDefaults) = (requests.firstUnsentKey, hasLocalDefaults)
+        outcome.writtenKeyEnd = requests.writtenKeyEnd
         activity = .idle
         cancelTimers()
         finished.succeed(outcome)
@@ -265,13 +272,11 @@ final class LoadWorker {
         }
         let (time, latency): (Int64, Int64) = (counted.lowerBound.nanoseconds(to: now), sent.start.nanoseconds(to: now))
         if case .failed(let failure, let effect) = answer {
-            outcome.tally.hasSeenTrouble = true
             if isCounting { outcome.tally.timeline.count(at: time, latency: nil) }
             guard isInWindow else { return }
             if request.isPut, effect == .unknown { connection.unknownCount += 1 }
             return outcome.tally.change(request.operation) { $0.count(failure) }
         }
-        if latency >= Self.fallbackDelay { outcome.tally.hasSeenTrouble = true }
         if isCounting {
             endGap(at: now)
             outcome.tally.timeline.count(at: time, latency: latency)

@@ -42,6 +42,8 @@ package struct RequestMaker {
 
     /// The request that ``draw()`` has chosen.
     package private(set) var current: LoadRequest = LoadRequest(operation: .get, key: 0)
+    /// One more than the highest number of a key for which it has sent a write.
+    private(set) var writtenKeyEnd: Int = 0
     private let keys: Keys
     private let mix: OperationMix
     private let options: RequestOptions
@@ -159,6 +161,9 @@ package struct RequestMaker {
     /// Marks the current request as sent.
     package mutating func sent() {
         isPending = false
+        if current.isPut || current.operation == .readModifyWrite {
+            writtenKeyEnd = max(writtenKeyEnd, current.key + 1)
+        }
     }
 
     /// Returns the key with a number.

@@ -63,9 +63,6 @@ package final class WriteLedger: Sendable {
 
     // MARK: - Keys
 
-    /// The number of keys that the run may have written.
-    package var keyCount: Int { state.withLock { $0.nextKey } }
-
     /// The number of keys up to the first insert that is under way.
     var settledKeyCount: Int { state.withLock { $0.inserts.first ?? $0.nextKey } }
 
@@ -119,18 +116,19 @@ package final class WriteLedger: Sendable {
         state.withLock { key < $0.entries.count ? $0.entries[key].floor : 0 }
     }
 
-    /// Judges what a read has found. The values of other runs, which may be running too, are never old.
+    /// Judges what a read has found. The stamped values of other runs, which may be running too, are never old.
     package func judge(_ object: Object?, of key: Int, floor: UInt32) -> ReadFaults {
         var (hasValue, isRecent): (Bool, Bool) = (false, false)
         for sibling in object?.siblings ?? [] {
             guard case .value(let bytes, _) = sibling.content else { continue }
             hasValue = true
-            guard let stamp = LoadValue.Stamp(of: bytes) else {
-                if hasStamps, floor > 0 { return ReadFaults(wrong: 1) }
-                isRecent = true
+            guard let (stamp, isIntact) = LoadValue.stamp(of: bytes), isIntact || stamp.key == key || stamp.run == run
+            else {
+                // Another load has left a value without a stamp.
+                isRecent = isRecent || !hasStamps
                 continue
             }
-            guard stamp.key == key else { return ReadFaults(wrong: 1) }
+            guard isIntact, stamp.key == key else { return ReadFaults(wrong: 1) }
             isRecent = isRecent || stamp.run != run || stamp.write >= floor
         }
         return floor == 0 || isRecent ? ReadFaults() : hasValue ? ReadFaults(old: 1) : ReadFaults(missing: 1)
