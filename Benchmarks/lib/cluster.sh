@@ -3,8 +3,8 @@ export LC_ALL=C
 root=$(cd "$(dirname "$0")/../.." && pwd)
 if [[ -z ${PROGRAMS-} ]]; then
     source "$root/tools/lib/builds.sh"
-    (cd "$root" && build_programs shipped toystore-node toystore toystore-bench "${further_programs[@]}") >&2 || exit
-    PROGRAMS=$root/${built[shipped]}
+    (cd "$root" && build_programs secure toystore-node toystore toystore-bench "${further_programs[@]}") >&2 || exit
+    PROGRAMS=$root/${built[secure]}
 fi
 source "$root/Tests/BlackBox/lib/nodes.sh"
 for tool in curl jq ss taskset chrt; do

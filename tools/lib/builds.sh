@@ -7,14 +7,16 @@ declare -A build_options=(
     [debug]=''
     [optimized]='-c release'
     [tls]='--traits TLS --scratch-path .build/tls'
-    [shipped]='-c release --traits TLS --scratch-path .build/tls'
+    [secure]='-c release --traits TLS --scratch-path .build/tls'
+    [shipped]='-c release --traits TLS --scratch-path .build/shipped'
     [planted]='-c release --traits TLS,PlantedBugs --scratch-path .build/planted'
 )
 declare -A built=(
     [debug]=.build/debug
     [optimized]=.build/release
     [tls]=.build/tls/debug
-    [shipped]=.build/tls/release
+    [secure]=.build/tls/release
+    [shipped]=.build/shipped/release
     [planted]=.build/planted/release
 )
 simulator=${built[planted]}/toystore-sim
