@@ -1,5 +1,4 @@
 import ArchivePlaces
-import ClusterArchive
 import Coordinator
 import Foundation
 import GroupSnapshots
@@ -14,6 +13,7 @@ import StateMachines
 import TableItems
 import Testing
 
+@testable import ClusterArchive
 @testable import NodeRuntime
 
 extension NodeServer {
@@ -155,6 +155,25 @@ extension ClusterStatus {
             let last = await nodes[0].clusterStatus().archive?.lastPoint?.number
             #expect(try await nodes[0].ask(.orderBase) == .done)
             try await nodes[0].wait { $0.archive?.lastPoint?.number != last }
+        }
+    }
+
+    @Test func `a node with the setting takes an order before the logbook names it`() async throws {
+        try await withCluster([folder]) { nodes in
+            let (server, loop) = (nodes[0].server, nodes[0].server.control.eventLoop)
+            // It adds itself again twice a second, so one round could pass by chance.
+            for request in [LogbookRequest.orderBase, .orderAdoption(place: folder), .orderBase] {
+                await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
+                    loop.execute {
+                        let ports = SnapshotService.Ports(to: server, on: loop)
+                        var loss = LogbookWrite()
+                        loss.cleared = [LogbookTag.candidate.range]
+                        Logbook(groups: ports, scheduler: ports).write(loss) { _ in done.resume() }
+                    }
+                }
+                let answer = try await nodes[0].ask(request)
+                #expect(answer == .done)
+            }
         }
     }
 

@@ -18,10 +18,13 @@ package struct ApplyDesk {
 
     private let port: any ApplyPort
     private let logbook: Logbook?
+    /// Whether this node has `--archive`.
+    private let hasArchive: Bool
 
-    package init(at port: any ApplyPort, logbook: Logbook? = nil) {
+    package init(at port: any ApplyPort, logbook: Logbook? = nil, hasArchive: Bool = false) {
         self.port = port
         self.logbook = logbook
+        self.hasArchive = hasArchive
     }
 
     /// Serves a request. It may call `next` before it returns.
@@ -33,7 +36,7 @@ package struct ApplyDesk {
         case (.claim(let archive, let wanted), _): claim(wanted, for: archive, then: next)
         case (.logbook(let request), _):
             guard let logbook else { return next(LogbookRequest.withoutArchive) }
-            request.serve(in: logbook, of: port.ring.members, then: next)
+            request.serve(in: logbook, of: port.ring.members, hasArchive: hasArchive, then: next)
         case (.readRole, let role): next(.role(role))
         case (.readValueLimit, _): next(.limit(port.valueByteLimit))
         case (.findData, _): DataSearch(port: port, completion: next).run()

@@ -5,7 +5,8 @@ import StateMachines
 extension LogbookRequest {
     static let withoutArchive: ApplyAnswer = .refusal("no member runs with --archive")
 
-    func serve(in logbook: Logbook, of members: [Member], then next: @escaping ApplyDesk.Completion) {
+    /// - Parameter hasArchive: Whether this node has `--archive`. A new or emptied logbook does not say so yet.
+    func serve(in logbook: Logbook, of members: [Member], hasArchive: Bool, then next: @escaping ApplyDesk.Completion) {
         if let reason = Capabilities.snapshots.refusal(by: members) { return next(.refusal(reason)) }
         let finish: ArchiveCompletion<Void> = { result in
             guard case .failure(let failure) = result else { return next(.done) }
@@ -15,7 +16,7 @@ extension LogbookRequest {
             switch (self, result) {
             case (.report, .success(let report)): next(.logbook(report))
             // The order would wait for a later archiver, for which it is not meant.
-            case (_, .success(let report)) where !report.isInUse(by: members): next(Self.withoutArchive)
+            case (_, .success(let report)) where !hasArchive && !report.isInUse(by: members): next(Self.withoutArchive)
             case (.orderPoint, .success):
                 logbook.report(for: PointWait()) { ordered in
                     if case .success(let report) = ordered {

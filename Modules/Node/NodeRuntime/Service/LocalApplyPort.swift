@@ -78,6 +78,6 @@ extension LocalNodeService {
         let ports = SnapshotService.Ports(to: self, on: eventLoop)
         return ApplyDesk(
             at: LocalApplyPort(to: self, on: eventLoop, pendingMerges: pendingMerges),
-            logbook: Logbook(groups: ports, scheduler: ports))
+            logbook: Logbook(groups: ports, scheduler: ports), hasArchive: archive != nil)
     }
 }
