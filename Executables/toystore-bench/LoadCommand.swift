@@ -33,7 +33,7 @@ struct LoadCommand: AsyncParsableCommand {
     var tokenFile: String?
     @Option(name: .customLong("tls-ca"), help: ArgumentHelp("With a token: the CA of the nodes.", valueName: "file"))
     var authorityFile: String?
-    @Flag(help: "With --target: delete the keys that it has written.") var removeKeys: Bool = false
+    @Flag(help: "With --target: delete its keys, up to the highest that it has written.") var removeKeys: Bool = false
 
     @OptionGroup(title: "Load") var load: LoadOptions
     @OptionGroup(title: "Nodes in this process") var nodes: NodeOptions

@@ -41,8 +41,10 @@ import WireFormat
         async let result = run.writeAllKeys()
         do {
             defer { run.stop() }
+            // The fake nodes send no event, so it polls until the time limit. Two requests are in flight in all.
             while frozen.requests < 2 { try await Task.sleep(for: .milliseconds(5)) }
             await frozen.stop()
+            // These two are lost, and the other keys go to the next replica.
             while healthy.requests < 198 { try await Task.sleep(for: .milliseconds(5)) }
         }
         #expect(await result.lostTargets == [frozen.endpoint])
