@@ -15,7 +15,6 @@ build_anew() {
 
 # Builds programs that count what they execute, runs the loads, and merges the counts.
 train() {
-    require_packages curl iproute2 jq python3 || return
     rm -rf "$profiles"
     # Without -Xfrontend, the driver drops the flag silently.
     build_anew -Xswiftc -Xfrontend -Xswiftc -ir-profile-generate -Xswiftc -Xclang-linker -Xswiftc -fprofile-generate || return
@@ -31,10 +30,13 @@ build_shipped_programs() {
     local guide=()
     if [[ $(swiftc -frontend -help-hidden) == *-ir-profile-use* ]]; then
         echo "== building and training a node that records a profile"
-        train || return
+        # Otherwise, a benchmark could take the programs that count.
+        train || { rm -f "${built[shipped]}"/toystore{-node,}; return 1; }
         guide=(-Xswiftc -Xfrontend -Xswiftc "-ir-profile-use=$profiles/merged")
     else
         echo "this release of Swift cannot use a profile, so the node will take more processor time" >&2
+        # Nobody would read that.
+        [[ -z ${CI-} ]] || return 1
     fi
     echo "== building the programs"
     build_anew "${guide[@]}" && build shipped --product toystore-bench "${guide[@]}" || return
