@@ -41,7 +41,12 @@ succeeds "$toystore" restore archive --table orders --replace --accept-loss
 succeeds "$toystore" restore archive --as-writes ''
 succeeds "$toystore" repair --accept-loss
 eventually has_all "$left" 100 100 100
-"$toystore" status --check >checked 2>&1
+# If the archive's logbook was lost too, the check asks for an adoption once the archiver has tried the place again.
+asks_or_goes_on() {
+    "$toystore" status --check >checked 2>&1
+    grep -q adopt-archive checked || "$toystore" wait --archive --at-most 2s
+}
+eventually asks_or_goes_on
 grep -q adopt-archive checked && succeeds "$toystore" repair --adopt-archive "$folder/archive"
 is_whole
 succeeds "$toystore" wait --archive --at-most 120s
