@@ -5,6 +5,8 @@
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 require_packages curl openssl redis-tools faketime || exit 1
+# The command `faketime` fails if a killed process with the same ID has left its semaphore. The library does not.
+library=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 
 # new_key NAME ALGORITHM: creates NAME.key.
 new_key() {
@@ -20,8 +22,8 @@ issue() {
     [[ $1 == leaf* ]] && options=(-addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1)
     [[ $2 == - ]] || options+=(-CA "$2.pem" -CAkey "$2.key")
     [[ -f $1.key ]] || new_key "$1" P-256
-    succeeds faketime -f "${since:--1d}" openssl req -x509 -key "$1.key" -days 30 -subj "/CN=$1" "${options[@]}" \
-        -out "$1.pem" "${@:3}"
+    succeeds env FAKETIME="${since:--1d}" LD_PRELOAD="$library" \
+        openssl req -x509 -key "$1.key" -days 30 -subj "/CN=$1" "${options[@]}" -out "$1.pem" "${@:3}"
 }
 
 # provide KEY CA CERTIFICATE…: gives the node these files at once.

@@ -4,10 +4,13 @@
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 require_packages curl openssl faketime || exit 1
+# The command `faketime` fails if a killed process with the same ID has left its semaphore. The library does not.
+library=$(ls /usr/lib/*/faketime/libfaketimeMT.so.1)
 
 # issue SINCE: replaces the node's certificate by one that is valid for 90 days from a time on.
 issue() {
-    succeeds faketime -f "$1" openssl req -x509 -key key.pem -days 90 -subj /CN=node -addext subjectAltName=IP:127.0.0.1 -out new.pem
+    succeeds env FAKETIME="$1" LD_PRELOAD="$library" \
+        openssl req -x509 -key key.pem -days 90 -subj /CN=node -addext subjectAltName=IP:127.0.0.1 -out new.pem
     mv new.pem chain.pem
 }
 check_says() { ! admin status --check >checked 2>&1 && grep -q "$1" checked; }
