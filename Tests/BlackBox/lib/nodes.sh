@@ -133,7 +133,11 @@ kill_now() {
     local each
     {
         kill -KILL "$@"
-        for each in "$@"; do wait "$each"; done
+        for each in "$@"; do
+            wait "$each"
+            # libfaketime removes its files only when the process exits by itself.
+            rm -f "/dev/shm/faketime_shm_$each" "/dev/shm/sem.faketime_sem_$each"
+        done
     } 2>/dev/null
 }
 
