@@ -80,6 +80,18 @@ import Testing
         #expect(bench.machine.behind.contains(node(3)))
     }
 
+    @Test("Owners are behind from the end of a handover until the second push is complete, without a gap")
+    func backlogOfSecondPush() {
+        let bench = releasable()
+        _ = bench.tell(.stored(ticket(1), .scanned([], next: nil)))
+        #expect(bench.wait() == [.relinquish(partitions(0))])
+        #expect(bench.machine.behind == [], "the status shows a transfer")
+        _ = bench.tell(.viewChanged(view(owners: [2, 3], holders: [2, 3])))
+        #expect(bench.machine.behind == [node(2), node(3)])
+        _ = bench.tell(.stored(ticket(2), .scanned([], next: nil)))
+        #expect(bench.machine.behind == [])
+    }
+
     @Test("One partition is listed at a time, so that the pause after it holds back the others")
     func oneListingAtATime() {
         let bench = bench()

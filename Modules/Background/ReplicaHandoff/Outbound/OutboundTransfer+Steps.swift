@@ -54,6 +54,8 @@ extension OutboundTransfer {
     private mutating func scheduleSecondPush(of partition: PartitionID, at now: Instant) {
         pushes.removeAll { $0.push.partition == partition }
         queue.schedule(partition, at: now)
+        // The status shows no transfer any more, but the owners may lack what has arrived since the first push.
+        addToBacklog(partition, at: now)
     }
 
     private func role(for partition: PartitionID, in view: TransferView) -> OutboundRole {

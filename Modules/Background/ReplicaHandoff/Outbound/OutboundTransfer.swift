@@ -75,8 +75,8 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     /// The pending partitions of which this node has become an owner, without holding them before. The other owners may
     /// lack its entries.
     var formerStrays: PartitionSet
-    /// The pending partitions with strays that an owner has missed by its absence or a failure. One complete push ends
-    /// that, so the backlog empties under a steady load too.
+    /// The pending partitions with strays from a handover, or that an owner has missed by its absence or a failure. One
+    /// complete push ends that, so the backlog empties under a steady load too.
     var backlog: PartitionSet
     /// When each partition has last entered the ``backlog``. Never iterated.
     var backlogStarts: [PartitionID: WaitingWrites] = [:]
@@ -99,7 +99,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
         handedOver = Relinquishments(partitionCount: partitionCount)
     }
 
-    /// The owners that may lack strays from a time when one of them was away. A node can occur several times.
+    /// The owners that may lack strays from a handover, or from the absence of one. A node can occur several times.
     package var behind: [NodeID] { backlog.flatMap(awaitingOwners(of:)) }
 
     /// Returns the strays that wait for some nodes. A partition counts with all of its `records`, for each of them.
