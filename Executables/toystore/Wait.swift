@@ -63,6 +63,7 @@ extension ConnectionOptions {
         var watch = TransferWatch()
         var display = ProgressDisplay(on: console)
         var work: String?
+        var isSettled = false
         while true {
             do throws(CommandFailure) {
                 let json = try await withClient(on: console, to: "get the cluster's status") {
@@ -71,6 +72,8 @@ extension ConnectionOptions {
                 }
                 let status = try NodeJSON.decode(ClusterStatus.self, from: json)
                 watch.receive(status)
+                let wasSettled = isSettled
+                isSettled = watch.unfinishedWork == nil
                 if let unfinished = watch.unfinishedWork {
                     work = unfinished
                     display.show(watch.table, line: watch.line, at: .now)
@@ -79,6 +82,9 @@ extension ConnectionOptions {
                 {
                     work = absent
                     display.show("waiting: \(absent)", line: "waiting: \(absent)", at: .now)
+                } else if needsAllMembers, !wasSettled {
+                    // A member may have reported just before the end of its handover, and so without its last copies.
+                    continue
                 } else {
                     display.clear()
                     if work != nil || planned != nil {

@@ -276,6 +276,19 @@ import WireFormat
         }
     }
 
+    @Test(arguments: [[], [Canned.status(held: 1)]])
+    func `wait does not trust reports that may be older than the end of a handover`(earlier: [String]) async throws {
+        var behind = try JSONDecoder().decode(ClusterStatus.self, from: Data(Canned.status().utf8))
+        behind.members[1].problems = [HealthProblem(kind: "catchup", message: "bo is behind")]
+        let answers = Mutex(earlier + [Canned.status(), behind.json])
+        try await StoringNode.run(
+            answering: { _ in answers.withLock { $0.isEmpty ? Canned.status() : $0.removeFirst() } },
+            { node in
+                let waited = await node.toystore("wait")
+                #expect(waited.status == .success && answers.withLock(\.isEmpty))
+            })
+    }
+
     @Test func `a change does not wait for a member that is down if the data has moved`() async throws {
         try await StoringNode.run(answering: { request in
             switch request {
