@@ -4,6 +4,7 @@
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 require_packages curl procps python3 || exit 1
+clang -shared -fPIC -o "$folder/slow-setsid.so" "$root/Tests/BlackBox/lock/slow-setsid.c" || fail "the library does not build"
 start_cluster 3 0
 PATH=$(cd "$(dirname "$toystore")" && pwd):$PATH
 cd "$folder" || exit 1

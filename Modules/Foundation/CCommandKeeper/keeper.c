@@ -50,8 +50,22 @@ static _Noreturn void report(toystore_keeper_result result) {
     _exit(0);
 }
 
-static _Noreturn void become_command(char *const *arguments, int errors) {
+// Takes a blocked signal if it is pending, or arrives within some milliseconds. Returns whether it did.
+static bool take_signal(int number, int patience, siginfo_t *information) {
+    sigset_t only;
+    sigemptyset(&only);
+    sigaddset(&only, number);
+    struct timespec limit = {patience / 1000, patience % 1000 * 1000000};
+    return sigtimedwait(&only, information, &limit) == number;
+}
+
+// The command begins only at a SIGRTMIN from the keeper.
+static _Noreturn void become_command(char *const *arguments, int errors, pid_t parent) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
+    siginfo_t start;
+    do {
+        if (getppid() != parent) _exit(0);
+    } while (!take_signal(SIGRTMIN, INT_MAX, &start) || start.si_pid != parent);
     handle_passed_signals((struct sigaction){.sa_handler = SIG_DFL});
     signal(SIGPIPE, SIG_DFL);
     signal(SIGXFSZ, SIG_DFL);
@@ -61,15 +75,6 @@ static _Noreturn void become_command(char *const *arguments, int errors) {
     execvp(arguments[0], arguments);
     int error = errno;
     _exit(write(errors, &error, sizeof error) < 0 ? 126 : 127);
-}
-
-// Takes a blocked signal if it is pending, or arrives within some milliseconds. Returns whether it did.
-static bool take_signal(int number, int patience, siginfo_t *information) {
-    sigset_t only;
-    sigemptyset(&only);
-    sigaddset(&only, number);
-    struct timespec limit = {patience / 1000, patience % 1000 * 1000000};
-    return sigtimedwait(&only, information, &limit) == number;
 }
 
 // A signal does not tell whether it was sent to a process or to its group. So the witness stays in the group. The keeper
@@ -153,7 +158,6 @@ static toystore_keeper_result supervise(pid_t command, pid_t witness, int signal
 }
 
 static _Noreturn void become_keeper(char *const *arguments, toystore_keeper_deadlines deadlines) {
-    if (toystore_keeper_now() >= deadlines.terminate) report((toystore_keeper_result){.is_overdue = true});
     toystore_close_new_descriptors(channel);
     // With a name of its own, it is not killed together with the caller.
     prctl(PR_SET_NAME, "lock-keeper");
@@ -162,16 +166,18 @@ static _Noreturn void become_keeper(char *const *arguments, toystore_keeper_dead
     sigaddset(&children, SIGCHLD);
     sigaddset(&children, SIGRTMIN);
     int errors[2], signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
-    pid_t command = -1;
+    pid_t self = getpid(), command = -1;
     if (signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 && pipe2(errors, O_CLOEXEC | O_NONBLOCK) == 0) {
         command = fork();
     }
     if (command < 0) report((toystore_keeper_result){.error = errno});
-    if (command == 0) become_command(arguments, errors[1]);
-    pid_t self = getpid(), witness = fork();
+    if (command == 0) become_command(arguments, errors[1], self);
+    pid_t witness = fork();
     if (witness == 0) become_witness(self);
-    // Whatever stops or kills the job must not reach the keeper.
+    // Whatever stops or kills the job must not reach the keeper, from before the command begins.
     setsid();
+    if (toystore_keeper_now() >= deadlines.terminate) report((toystore_keeper_result){.is_overdue = true});
+    kill(command, SIGRTMIN);
     toystore_keeper_result result = supervise(command, witness, signals, deadlines);
     int error;
     if (read(errors[0], &error, sizeof error) > 0) result.error = error;

@@ -43,6 +43,11 @@ def first_remark(*options):
         return line
 
 
+def with_late_keeper(seconds):
+    """Returns an environment in which the keeper takes that long to leave the job."""
+    return os.environ | {"LD_PRELOAD": str(Path("slow-setsid.so").resolve()), "SETSID_SECONDS": str(seconds)}
+
+
 def until(condition):
     deadline = time.monotonic() + PATIENCE
     while not condition():
@@ -53,9 +58,10 @@ def until(condition):
 class Holder(subprocess.Popen):
     """A script that holds a lock. Its first line has the IDs of processes."""
 
-    def __init__(self, *options, script=STUBBORN):
+    def __init__(self, *options, script=STUBBORN, env=None):
         pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-        super().__init__(["toystore", "lock", *options, "--", "sh", "-c", script], text=True, process_group=0, **pipes)
+        command = ["toystore", "lock", *options, "--", "sh", "-c", script]
+        super().__init__(command, text=True, process_group=0, env=env, **pipes)
         self.processes = self.stdout.readline().split()
         assert self.processes, self.stderr.read()
 
@@ -168,11 +174,15 @@ def nothing_outlives_a_killed_toystore_or_job_or_keeper():
 
 
 def the_command_of_a_stopped_toystore_ends_before_the_next_begins():
-    holder = Holder("h", "--ttl", "8s")
+    holder = Holder("h", "--ttl", "8s", env=with_late_keeper(1))
     os.killpg(holder.pid, signal.SIGSTOP)
     assert toystore("lock", "h", "--", "ls", *(f"/proc/{each}" for each in holder.processes[:2]))[:2] == (2, "")
     holder.send_signal(signal.SIGCONT)
     assert holder.result()[:2] == (75, "term\n")
+
+
+def a_command_does_not_begin_after_its_deadline():
+    assert toystore("lock", "o", "--ttl", "5s", "--", "echo", env=with_late_keeper(3))[:2] == (75, "")
 
 
 def a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other():
@@ -208,6 +218,7 @@ with ThreadPoolExecutor(3) as checks:
             those_who_wait_learn_who_holds_the_lock_and_what_ends_the_wait,
             the_command_has_the_terminal,
             nothing_outlives_a_killed_toystore_or_job_or_keeper,
+            a_command_does_not_begin_after_its_deadline,
         ]
     ]
 if failures := [result.exception() for result in results if result.exception()]:
