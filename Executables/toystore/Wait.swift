@@ -63,7 +63,7 @@ extension ConnectionOptions {
         var watch = TransferWatch()
         var display = ProgressDisplay(on: console)
         var work: String?
-        var isSettled = false
+        var hasJustSettled = false
         while true {
             do throws(CommandFailure) {
                 let json = try await withClient(on: console, to: "get the cluster's status") {
@@ -72,8 +72,6 @@ extension ConnectionOptions {
                 }
                 let status = try NodeJSON.decode(ClusterStatus.self, from: json)
                 watch.receive(status)
-                let wasSettled = isSettled
-                isSettled = watch.unfinishedWork == nil
                 if let unfinished = watch.unfinishedWork {
                     work = unfinished
                     display.show(watch.table, line: watch.line, at: .now)
@@ -82,8 +80,9 @@ extension ConnectionOptions {
                 {
                     work = absent
                     display.show("waiting: \(absent)", line: "waiting: \(absent)", at: .now)
-                } else if needsAllMembers, !wasSettled {
+                } else if needsAllMembers, !hasJustSettled {
                     // A member may have reported just before the end of its handover, and so without its last copies.
+                    hasJustSettled = true
                     continue
                 } else {
                     display.clear()
@@ -98,6 +97,7 @@ extension ConnectionOptions {
                 work = error.message
                 display.show("waiting: \(error.message)", line: "waiting: \(error.message)", at: .now)
             }
+            hasJustSettled = false
             if let limit, start.advanced(by: limit) <= .now {
                 throw CommandFailure(.cannotServe, "still waiting: \(work ?? "")")
             }
