@@ -1,6 +1,5 @@
 #define _GNU_SOURCE
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -59,13 +58,11 @@ static bool take_signal(int number, int patience, siginfo_t *information) {
     return sigtimedwait(&only, information, &limit) == number;
 }
 
-// The command begins only at a SIGRTMIN from the keeper.
-static _Noreturn void become_command(char *const *arguments, int errors, pid_t parent) {
+// The command begins only at a byte from the keeper. The same socket takes the error back if it cannot begin.
+static _Noreturn void become_command(char *const *arguments, int start, pid_t parent) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    siginfo_t start;
-    do {
-        if (getppid() != parent) _exit(0);
-    } while (!take_signal(SIGRTMIN, INT_MAX, &start) || start.si_pid != parent);
+    char byte;
+    if (getppid() != parent || read(start, &byte, 1) != 1) _exit(126);
     handle_passed_signals((struct sigaction){.sa_handler = SIG_DFL});
     signal(SIGPIPE, SIG_DFL);
     signal(SIGXFSZ, SIG_DFL);
@@ -74,7 +71,7 @@ static _Noreturn void become_command(char *const *arguments, int errors, pid_t p
     sigprocmask(SIG_SETMASK, &none, NULL);
     execvp(arguments[0], arguments);
     int error = errno;
-    _exit(write(errors, &error, sizeof error) < 0 ? 126 : 127);
+    _exit(write(start, &error, sizeof error) < 0 ? 126 : 127);
 }
 
 // A signal does not tell whether it was sent to a process or to its group. So the witness stays in the group. The keeper
@@ -165,22 +162,23 @@ static _Noreturn void become_keeper(char *const *arguments, toystore_keeper_dead
     sigemptyset(&children);
     sigaddset(&children, SIGCHLD);
     sigaddset(&children, SIGRTMIN);
-    int errors[2], signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
+    int start[2], signals = signalfd(-1, &children, SFD_CLOEXEC | SFD_NONBLOCK);
     pid_t self = getpid(), command = -1;
-    if (signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 && pipe2(errors, O_CLOEXEC | O_NONBLOCK) == 0) {
+    if (signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 &&
+        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, start) == 0) {
         command = fork();
     }
     if (command < 0) report((toystore_keeper_result){.error = errno});
-    if (command == 0) become_command(arguments, errors[1], self);
+    if (command == 0) become_command(arguments, start[1], self);
     pid_t witness = fork();
     if (witness == 0) become_witness(self);
     // Whatever stops or kills the job must not reach the keeper, from before the command begins.
     setsid();
     if (toystore_keeper_now() >= deadlines.terminate) report((toystore_keeper_result){.is_overdue = true});
-    kill(command, SIGRTMIN);
+    if (write(start[0], "", 1) < 0) report((toystore_keeper_result){.error = errno});
     toystore_keeper_result result = supervise(command, witness, signals, deadlines);
     int error;
-    if (read(errors[0], &error, sizeof error) > 0) result.error = error;
+    if (recv(start[0], &error, sizeof error, MSG_DONTWAIT) > 0) result.error = error;
     report(result);
 }
 

@@ -185,6 +185,11 @@ def a_command_does_not_begin_after_its_deadline():
     assert toystore("lock", "o", "--ttl", "5s", "--", "echo", env=with_late_keeper(3))[:2] == (75, "")
 
 
+def a_command_begins_although_no_signal_can_be_queued():
+    command = ["prlimit", "--sigpending=0", "toystore", "lock", "p", "--", "echo"]
+    assert subprocess.check_output(command, text=True, timeout=PATIENCE) == "\n"
+
+
 def a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other():
     holder = Holder("i", "--ttl", "12s", "--json")
     toystore("put", "lock/i", "another", "--atomic")
@@ -219,6 +224,7 @@ with ThreadPoolExecutor(3) as checks:
             the_command_has_the_terminal,
             nothing_outlives_a_killed_toystore_or_job_or_keeper,
             a_command_does_not_begin_after_its_deadline,
+            a_command_begins_although_no_signal_can_be_queued,
         ]
     ]
 if failures := [result.exception() for result in results if result.exception()]:
