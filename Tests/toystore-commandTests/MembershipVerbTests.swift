@@ -276,7 +276,7 @@ import WireFormat
         }
     }
 
-    @Test(arguments: [[], [Canned.status(held: 1)], [Canned.status(down: ["cleo"])]])
+    @Test(arguments: [[], [Canned.status(held: 1)], [Canned.status(), Canned.status(down: ["cleo"])]])
     func `wait does not trust reports that may be older than the end of a handover`(earlier: [String]) async throws {
         var behind = try JSONDecoder().decode(ClusterStatus.self, from: Data(Canned.status().utf8))
         behind.members[1].problems = [HealthProblem(kind: "catchup", message: "bo is behind")]
