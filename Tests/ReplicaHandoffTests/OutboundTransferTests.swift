@@ -92,6 +92,18 @@ import Testing
         #expect(bench.machine.behind == [])
     }
 
+    @Test("The entries of a handover count as waiting writes only once an owner has been away")
+    func waitingWritesOfSecondPush() {
+        let bench = releasable()
+        func waiting() -> Int? { bench.machine.waiting(for: [node(3)]) { _ in 7 }.total?.count }
+        _ = bench.tell(.stored(ticket(1), .scanned([], next: nil)))
+        _ = bench.wait()
+        _ = bench.tell(.viewChanged(view(owners: [2, 3], holders: [2, 3])))
+        #expect(waiting() == nil)
+        _ = bench.tell(.returned(node(3)))
+        #expect(waiting() == 7)
+    }
+
     @Test("One partition is listed at a time, so that the pause after it holds back the others")
     func oneListingAtATime() {
         let bench = bench()

@@ -42,7 +42,7 @@ extension OutboundTransfer {
         guard Int(partition.index) < pending.capacity, pending.contains(partition),
             formerStrays.contains(partition) || view?.held.contains(partition) != true
         else { return }
-        if !backlog.contains(partition) { backlogStarts[partition] = WaitingWrites(count: 0, since: now) }
+        if backlogStarts[partition] == nil { backlogStarts[partition] = WaitingWrites(count: 0, since: now) }
         backlog.insert(partition)
         if let index = pushes.firstIndex(where: { $0.push.partition == partition }) {
             pushes[index].coversBacklog = false
@@ -55,7 +55,13 @@ extension OutboundTransfer {
         pushes.removeAll { $0.push.partition == partition }
         queue.schedule(partition, at: now)
         // The status shows no transfer any more, but the owners may lack what has arrived since the first push.
-        addToBacklog(partition, at: now)
+        // They have confirmed all else, so the entries do not count as waiting writes.
+        backlog.insert(partition)
+    }
+
+    private mutating func removeFromBacklog(_ partition: PartitionID) {
+        backlog.remove(partition)
+        backlogStarts[partition] = nil
     }
 
     private func role(for partition: PartitionID, in view: TransferView) -> OutboundRole {
@@ -127,7 +133,7 @@ extension OutboundTransfer {
         guard queue.remove(partition) else { return }
         failedReads.remove(partition)
         formerStrays.remove(partition)
-        backlog.remove(partition)
+        removeFromBacklog(partition)
     }
 
     /// Adds a partition of which entries were found in the store, unless this node holds it.
@@ -250,7 +256,7 @@ extension OutboundTransfer {
             return delay(partition, at: now)
         }
         guard active.targetsEveryOwner else { return awaitOtherOwners(after: active, view, at: now) }
-        if push.outcome == .confirmed, active.coversBacklog { backlog.remove(partition) }
+        if push.outcome == .confirmed, active.coversBacklog { removeFromBacklog(partition) }
         switch (push.outcome, role(for: partition, in: view)) {
         case (.confirmed, .handingOver):
             // Damaged entries do not prevent the handover, since a read would not find them here either.

@@ -78,7 +78,7 @@ public struct OutboundTransfer: TransferMachine, Sendable {
     /// The pending partitions with strays from a handover, or that an owner has missed by its absence or a failure. One
     /// complete push ends that, so the backlog empties under a steady load too.
     var backlog: PartitionSet
-    /// When each partition has last entered the ``backlog``. Never iterated.
+    /// Since when an owner has missed each partition of the ``backlog``. A handover alone has no entry. Never iterated.
     var backlogStarts: [PartitionID: WaitingWrites] = [:]
     var queue: PushQueue
     var pushes: [ActivePush] = []
