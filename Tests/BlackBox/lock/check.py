@@ -182,7 +182,8 @@ def the_command_of_a_stopped_toystore_ends_before_the_next_begins():
 
 
 def a_command_does_not_begin_after_its_deadline():
-    assert toystore("lock", "o", "--ttl", "5s", "--", "echo", env=with_late_keeper(3))[:2] == (75, "")
+    # The keeper leaves the job after the deadline for SIGTERM, and before that for SIGKILL.
+    assert toystore("lock", "o", "--ttl", "5s", "--", "echo", env=with_late_keeper(2.3))[:2] == (75, "")
 
 
 def a_command_begins_although_no_signal_can_be_queued():

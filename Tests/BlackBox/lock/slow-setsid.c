@@ -6,6 +6,6 @@
 __attribute__((constructor)) static void spare_other_programs(void) { unsetenv("LD_PRELOAD"); }
 
 pid_t setsid(void) {
-    sleep((unsigned)atoi(getenv("SETSID_SECONDS")));
+    usleep((useconds_t)(atof(getenv("SETSID_SECONDS")) * 1e6));
     return (pid_t)syscall(SYS_setsid);
 }
