@@ -20,13 +20,9 @@ struct ConditionOptions: ParsableArguments {
     /// What the help says about conditions.
     static let discussion = """
         If a condition does not hold, nothing changes, and the exit status is 1. The write is atomic: of concurrent \
-        ones with --if-absent, one passes. It is not if a member runs an earlier release, if no majority of the key's \
-        owners answers, with another quorum than a majority, or with --if-present and --context. Then only one owner \
-        checks the condition, and the command says so. With --atomic, a write is atomic or fails.
+        ones with --if-absent, one passes. It fails if no majority of the key's owners answers. With --atomic, a write \
+        without a condition is atomic too.
         """
-
-    /// What a command says after a write whose condition was not checked atomically.
-    static let notAtomic = "toystore: the write was not atomic: one owner checked the condition. See --atomic.\n"
 
     @Flag var condition: Condition?
     @Flag(help: "Write atomically, or not at all.") var atomic = false

@@ -39,7 +39,6 @@ struct Delete: Verb {
         }
         let key = try keyEncoding.decode(key ?? "")
         let report = try await KeyWrite(of: key, conditions, write).perform(nil, in: cluster, on: console)
-        if report.atomic == false { console.remark(ConditionOptions.notAtomic) }
         if cluster.json { try console.write(report.json, effect: " The key is deleted.") }
     }
 }

@@ -41,7 +41,6 @@ struct Put: Verb {
         let bytes = try content(on: console)
         let report = try await write.perform(bytes, contentType: contentType, timeToLive: ttl, in: cluster, on: console)
         guard cluster.json || !quiet else { return }
-        if report.atomic == false { console.remark(ConditionOptions.notAtomic) }
         let expiry = ttl.map { ", expires in \(Quantity.seconds($0 / .seconds(1)))" } ?? ""
         // Scripts read this sentence, so it changes only for people.
         let manner = report.atomic == true && console.isTerminal ? " atomically" : ""

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: always
-# Conditional writes of the command line are atomic unless their options rule that out, and increments add up. Without a
-# majority, increments and writes with --atomic are not applied, and other conditional writes are plain.
+# Conditional writes of the command line are atomic or are refused, and increments add up. Without a majority, neither
+# is applied.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 start_cluster 3 0
@@ -15,7 +15,7 @@ gives() {
     fi
 }
 context() { sed -n 's/.*"context" : "\([^"]*\)".*/\1/p' "$folder/out"; }
-atomic='"atomic" : true' plain='"atomic" : false'
+atomic='"atomic" : true'
 
 racers=()
 for index in 1 2 3 1 2 3; do
@@ -41,10 +41,8 @@ gives 1 'has no value' delete key --if-present
 gives 0 "$atomic" put key text --atomic --w 1 --json
 gives 1 'not an integer' increment key
 
-gives 0 "$plain" put all a --if-absent --w all --json
-gives 0 "$plain" put all b --if-present --context none --w all --json
-gives 0 "$plain" put all c --if-present --context none --json
-gives 1 '3 siblings' get all --r all
+gives 2 'waits for 2 of 3 owners' put all a --if-absent --w all
+gives 2 'replaces all values' put all c --if-present --context none
 gives 2 'waits for 2 of 3 owners' put key a --atomic --w all
 gives 2 'leave out --context' put key a --atomic --context none
 
@@ -61,7 +59,8 @@ eventually is_alone
 gives 3 'Nothing was written' increment count
 gives 3 'Nothing was written' put new a --if-absent --atomic
 gives 3 'Nothing was written' put name a --if-present
-gives 0 'not atomic' put new a --if-absent
-gives 1 'has a value already' put new b --if-absent
-gives 0 "$plain" put one a --if-absent --w 1 --json
-echo "conditions and increments of the command line are atomic, or say that they are not"
+gives 3 'Nothing was written' put new a --if-absent
+gives 3 'Nothing was written' put one a --if-absent --w 1
+gives 3 . put name plain
+gives 0 stored put new a
+echo "conditions and increments of the command line are atomic, or are refused"

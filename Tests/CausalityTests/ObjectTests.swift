@@ -5,45 +5,13 @@ import Testing
 
 /// Reading and writing one copy.
 @Suite struct ObjectTests {
-    @Test func `a replica reports live and replaced dots that a write lacks, but not its coordinator's later siblings`()
-    {
+    @Test func `a replica reports live and replaced dots that a write lacks, but not its coordinator's later ones`() {
         let write = Object([("a", 2, ["new"]), ("b", 1, [])])
-        #expect(Object([("a", 1, ["old"]), ("b", 1, [])]).unseen(by: write) == nil)
-        #expect(Object([("a", 3, ["later"]), ("b", 1, [])]).unseen(by: write) == nil)
-        let gaps = Object(context: CausalContext([dot("a", 5), dot("c", 3)]), siblings: [])
-        #expect(gaps.unseen(by: write) == gaps)
-        #expect(Object([("b", 2, ["live"])]).unseen(by: write) == Object([("b", 2, [])]))
-        #expect(
-            Object([("a", 3, ["later"]), ("c", 1, [])]).unseen(by: write)
-                == Object([("a", 2, []), ("c", 1, [])]))
-    }
-
-    @Test func `a report has each later dot of the coordinator that is known and replaced, in any pattern`() {
-        let write = Object([("b", 2, ["new"])])
-        let others = [
-            dot("a", 7), dot("b", 1), dot("b", 2), Dot(actor: actor("b", epoch: 2), counter: 1), dot("c", 1),
-            dot("c", 9),
-        ]
-        func later(_ bits: Int) -> [Dot] { (0..<5).filter { bits >> $0 & 1 == 1 }.map { dot("b", 3 + UInt64($0)) } }
-        for known in 0..<32 {
-            for live in 0..<32 where live & known == live {
-                let copy = Object(
-                    context: CausalContext(others + later(known)),
-                    siblings: (others + later(live)).sorted().map {
-                        Sibling(dot: $0, timestamp: .zero, content: .tombstone)
-                    })
-                #expect(copy.unseen(by: write)?.context == CausalContext(others + later(known & ~live)))
-            }
-        }
-    }
-
-    @Test(arguments: [(4098, false), (4099, true), (Dot.counterLimit, true)])
-    func `a report leaves out a later sibling, unless too many dots follow it`(last: UInt64, isReported: Bool) throws {
-        let copy = Object(
-            context: CausalContext(VersionVector([dot("a", last), dot("b", 1)])),
-            siblings: [Sibling(dot: dot("a", 2), timestamp: .zero, content: .tombstone)])
-        let report = try #require(copy.unseen(by: Object([("a", 1, ["new"])]))).context
-        #expect(report.contains(dot("a", 2)) == isReported && report.contains(dot("a", last)))
+        #expect(!Object([("a", 1, ["old"]), ("b", 1, [])]).hasWrites(unseenBy: write))
+        #expect(!Object([("a", 3, ["later"]), ("b", 1, [])]).hasWrites(unseenBy: write))
+        #expect(Object(context: CausalContext([dot("a", 5), dot("c", 3)]), siblings: []).hasWrites(unseenBy: write))
+        #expect(Object([("b", 2, ["live"])]).hasWrites(unseenBy: write))
+        #expect(Object([("a", 3, ["later"]), ("c", 1, [])]).hasWrites(unseenBy: write))
     }
 
     @Test func `siblings that were left out for a quarantine do not count as replaced`() {

@@ -51,10 +51,10 @@ private func copies(seed: UInt64) -> [Object] {
 }
 
 @Suite struct RegisterTests {
-    @Test func `a report of a vote has the later value of the coordinator that the vote hides`() {
+    @Test func `a replica reports a vote that a write has not seen`() {
         var copy = Object([("a", 2, ["later"])])
         copy.vote("atomic", in: ballot(1), as: actor("b"))
-        #expect(copy.unseen(by: Object([("a", 1, ["late"])])) == Object([("a", 2, []), ("b", 1, [])]))
+        #expect(copy.hasWrites(unseenBy: Object([("a", 1, ["late"])])))
     }
 
     @Test func `a vote hides the values that it replaces, and they are back if it loses`() {

@@ -17,7 +17,6 @@ func describe(_ response: KeyResponse?) -> String {
     case .found(let object): (["found"] + texts(of: object)).joined(separator: " ")
     case .returned(let bytes, _, let dot): (dot == nil ? "found " : "wrote ") + String(buffer: bytes)
     case .absent: "absent"
-    case .fellBack: "fell back"
     case .failed(let failure): "\(failure)"
     case nil: "too late"
     }

@@ -8,7 +8,7 @@ import Testing
         let value = ByteBuffer(string: "v")
         let dot = Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1)
         let object = Object(Sibling(dot: dot, timestamp: .zero, content: .value(value, contentType: "")))
-        let responses: [KeyResponse] = [.fellBack(object), .returned(value, dot: nil), .absent]
+        let responses: [KeyResponse] = [.found(object), .returned(value, dot: nil), .absent]
         #expect(responses.map(\.readByteCount) == [1, 1, 0])
     }
 }

@@ -91,13 +91,21 @@ import Testing
         #expect(put.fail(2) == PutStep(hint: [2], isFinished: true))
     }
 
-    @Test func `an owner at which the write is replaced does not count, and gets neither a fallback nor a hint`() {
+    @Test func `an owner that reports the write does not count, and gets neither a fallback nor a hint`() {
         var put = coordination(World(fallbacks: 1))
         _ = put.begin()
         _ = put.prepared()
         _ = put.acknowledge(0, isDurable: true)
-        #expect(put.refuse(1) == PutStep())
+        #expect(put.report(1) == PutStep())
         #expect(put.acknowledge(2, isDurable: true) == PutStep(reply: .written, isFinished: true))
+    }
+
+    @Test func `a put that requires a majority counts no fallback`() {
+        var put = coordination(World(fallbacks: 2, unreachable: [0, 1]), own: 2)
+        _ = put.begin()
+        put.requireMajority()
+        #expect(put.prepared() == PutStep())
+        #expect(put.acknowledge(2, isDurable: true).reply == .unavailable(required: 2, available: 1, .unknown))
     }
 
     @Test func `with two of three owners down, fallbacks complete the quorum`() {

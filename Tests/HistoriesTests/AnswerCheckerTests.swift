@@ -25,12 +25,25 @@ import Testing
         #expect(builder.read(Builder.object([(Builder.dot(1, epoch: 2), write: 1)])) == nil)
     }
 
-    @Test func `a write without a context may have two dots, but not three`() {
+    @Test func `a write without a context has one dot too`() {
         var builder = Builder()
         builder.write(dot: Builder.dot(1), isBlind: true)
-        #expect(builder.read(Builder.object([(Builder.dot(2), write: 0)])) == nil)
         #expect(builder.read(Builder.object([(Builder.dot(1), write: 0)])) == nil)
-        #expect(builder.read(Builder.object([(Builder.dot(3), write: 0)])) == .dotsUnique)
+        #expect(builder.read(Builder.object([(Builder.dot(2), write: 0)])) == .dotsUnique)
+    }
+
+    @Test func `a value that returns after a strict read has seen it replaced is found`() {
+        var builder = Builder()
+        builder.write(dot: Builder.dot(1), isBlind: true)
+        func read(_ object: Object) -> Invariant? {
+            let number = builder.operation(.read)
+            builder.history.operations[number].seenReplaced = builder.key.seenReplaced
+            return AnswerChecker().check(.found(object), to: number, in: &builder.history)?.invariant
+        }
+        let value = Builder.object([(Builder.dot(1), write: 0)])
+        #expect(read(value) == nil && read(value) == nil)
+        #expect(read(Builder.object(Builder.dot(2), .tombstone)) == nil)
+        #expect(read(value) == .replacedStaysGone)
     }
 
     @Test func `a value that a write without a context has not replaced is found`() {

@@ -124,15 +124,45 @@ import Testing
         #expect(rules(.quorum, Self.found(9, "plain"), in: .mixed) == [true, true])
     }
 
-    @Test(arguments: [AtomicOperation.GivingWay.withoutMajority, .withoutVote])
-    func `an operation gives way only under faults, without an effect, and not to a vote`(
-        givesWay: AtomicOperation.GivingWay
-    ) {
+    @Test func `a delete that needs a vote misses one only under faults, and then has no effect`() {
         let write: Call = (Self.set("a"), 0...1, Self.written(1))
-        let delete = AtomicCall.Kind.atomic(AtomicOperation(.delete, givesWay: givesWay))
+        let delete = AtomicCall.Kind.atomic(AtomicOperation(.delete, needsVote: true))
         #expect(Self.passes([write, (delete, 2...3, .absent)]) == [true, false])
         #expect(Self.passes([write, (delete, 2...3, .absent), (Self.read, 4...5, .absent)]) == [false, false])
         #expect(Self.passes([write, (delete, 2...3, Self.found(1, "a"))]) == [false, false])
+    }
+
+    /// Returns a key that has these calls. The cut lasts from second 10 to second 100.
+    private static func cutKey(_ calls: Call...) -> (key: CutKey, cut: Range<Int64>) {
+        var key = CutKey(name: "key")
+        for (kind, seconds, response) in calls {
+            key.record(
+                kind, at: 0, during: seconds.lowerBound * second...seconds.upperBound * second, response: response)
+        }
+        return (key, 10 * second..<100 * second)
+    }
+
+    @Test func `a condition that passes twice is found`() {
+        func rule(second response: Response) -> Invariant? {
+            let (key, cut) = Self.cutKey(
+                (Self.set("a", if: .absent), 10...11, Self.written(1)), (Self.set("b", if: .absent), 20...21, response))
+            return key.checkConditions(during: cut)?.invariant
+        }
+        #expect(rule(second: Self.written(2)) == .conditionsPassOnce)
+        #expect(rule(second: Self.notApplied) == nil)
+    }
+
+    @Test func `a renewal that undoes a write of the other side is found`() {
+        func rule(reading text: String) -> Invariant? {
+            let (key, cut) = Self.cutKey(
+                (.plainWrite(ByteBuffer(string: "old")), 0...1, Self.written(1)),
+                (.plainWrite(ByteBuffer(string: "new")), 10...11, Self.written(2)),
+                (.atomic(AtomicOperation(.append(ByteBuffer(string: "+")))), 20...21, Self.written(3, "4")),
+                (Self.read, 100...101, Self.found(2, text)))
+            return key.checkOrder(during: cut)?.invariant
+        }
+        #expect(rule(reading: "new") == nil && rule(reading: "new+") == nil)
+        #expect(rule(reading: "old+") == .commandsHaveAnOrder)
     }
 
     @Test func `responses after the end are not judged`() {

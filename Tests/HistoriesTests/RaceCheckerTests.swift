@@ -14,9 +14,9 @@ import Testing
 
     private func loseWrite(hasContext: Bool) {
         var builder = Builder()
-        builder.write(dot: Builder.dot(1), isBlind: true)
+        builder.write(dot: Builder.dot(3), isBlind: true)
         builder.write(past: hasContext ? [0] : [], dot: Builder.dot(2), isBlind: !hasContext)
-        // The second dot of the first write has replaced both.
+        // The first write has replaced the one that followed it.
         let repeated = Builder.object([(Builder.dot(3), write: 0)])
         if !hasContext {
             #expect(builder.read(repeated) == nil)

@@ -11,7 +11,7 @@ import WireFormat
 @testable import ClusterSimulator
 @testable import NodeCore
 
-/// Atomic operations on three whole nodes: when they give way to plain writes, and which copies count for reads.
+/// Atomic operations on three whole nodes: what they need, and which copies count for reads.
 @Suite struct AtomicClusterTests {
     /// How a node loses the two others.
     enum Loss: CaseIterable {
@@ -30,10 +30,10 @@ import WireFormat
         owners = try cluster.owners(of: "k")
     }
 
-    private func set(_ value: String, _ givesWay: AtomicOperation.GivingWay = .never, at owner: Int = 0) throws
+    private func set(_ value: String, siblings: AtomicOperation.Siblings = .latest, at owner: Int = 0) throws
         -> Response
     {
-        let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), givesWay: givesWay)
+        let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), siblings: siblings)
         return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[owner])
     }
 
@@ -64,7 +64,7 @@ import WireFormat
     @Test func `the timestamp of a busy key lags by at most a second more than that of its first write`() throws {
         var stamps: [UInt64] = []
         for number in 0...10 {
-            #expect(try set("\(number)").dot != nil)
+            #expect(try set("\(number)", siblings: .all).dot != nil)
             if case .found(let object) = try read() { stamps += object.siblings.map(\.timestamp.milliseconds) }
             cluster.run(.milliseconds(300))
         }
@@ -85,12 +85,23 @@ import WireFormat
     }
 
     @Test(arguments: 0..<3)
-    func `with a majority, an operation gives way only if it asks for a vote and the key has none`(owner: Int) throws {
+    func `a delete that needs a vote only reads a key that has none`(owner: Int) throws {
+        let delete = CountedDelete(of: key).first
         _ = try cluster.put("k", "plain", of: 0)
-        #expect(try set("a", .withoutVote, at: owner).values == ["plain"])
-        #expect(try set("b", .withoutMajority, at: owner).dot != nil)
-        #expect(try set("c", .withoutVote, at: owner).dot != nil)
-        #expect(try read(at: owner).values == ["c"])
+        #expect(try cluster.ask(delete, of: owners[owner]).values == ["plain"])
+        #expect(try set("a", at: owner).dot != nil)
+        #expect(try cluster.ask(delete, of: owners[owner]).dot != nil)
+        #expect(try read(at: owner).values == [])
+    }
+
+    @Test func `a command for the last write keeps the timestamp of the value`() throws {
+        func stamp() throws -> HybridTimestamp? {
+            if case .found(let object) = try read() { object.siblings.first?.timestamp } else { nil }
+        }
+        _ = try cluster.put("k", "plain", of: 0)
+        let first = try #require(try stamp())
+        cluster.run(.seconds(20))
+        #expect(try set("a").dot != nil && stamp() == first)
     }
 
     @Test(arguments: Loss.allCases, [0, 2])
@@ -104,55 +115,46 @@ import WireFormat
     }
 
     @Test(arguments: Loss.allCases, [false, true])
-    func `without a majority of the owners, an operation gives way unless the key has a vote`(loss: Loss, hasVote: Bool)
+    func `without a majority of the owners, a plain write is not applied if its key has a vote`(
+        loss: Loss, hasVote: Bool
+    )
         throws
     {
         let cluster = try VirtualCluster.resting(5, seed: 2)
         let owners = try cluster.owners(of: "k")
-        func increment(_ givesWay: AtomicOperation.GivingWay) throws -> Response {
-            let operation = AtomicOperation(.increment(1), givesWay: givesWay)
-            return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[0])
-        }
+        let increment = KeyRequest.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: key))
         _ = try cluster.put("k", "1", of: 0, RequestOptions(write: .all))
-        if hasVote { #expect(try increment(.never).dot != nil) }
+        if hasVote { #expect(try cluster.ask(increment, of: owners[0]).dot != nil) }
         cluster.run(.seconds(2))
         cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
         if loss == .known { cluster.run(.seconds(30)) }
-        let response = try increment(.withoutMajority)
-        #expect(hasVote ? response.failure?.outcome == .notApplied : response.values == ["1"], "\(response)")
+        #expect(try cluster.ask(increment, of: owners[0]).failure?.outcome == .notApplied)
+        let response = try cluster.put("k", "0", of: owners[0])
+        #expect(hasVote ? response.failure?.outcome == .notApplied : response.dot != nil, "\(response)")
+    }
+
+    @Test func `a plain write of a key with a vote is not acknowledged by a fallback before a cut is noticed`() throws {
+        let cluster = try VirtualCluster.resting(5, seed: 2)
+        let owners = try cluster.owners(of: "k")
+        #expect(try cluster.ask(.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: key)), of: 0).dot != nil)
+        cluster.run(.seconds(10))
+        cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
+        #expect(try cluster.put("k", "0", of: owners[0]).failure != nil)
     }
 
     @Test(arguments: Loss.allCases)
-    func `with one holder, a condition on a new key gives way, but nobody reads the key as absent`(loss: Loss) throws {
+    func `without any holder, a put is acknowledged, and a delete without a context is not applied`(loss: Loss) throws {
         let cluster = try VirtualCluster.resting(5, seed: 2)
         let owners = try cluster.owners(of: "k")
-        func set(if condition: AtomicOperation.Condition) throws -> Response {
-            let operation = AtomicOperation(
-                .set(key, contentType: "", .never), if: condition, givesWay: .withoutMajority)
-            return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[0])
-        }
-        cluster.partition(Array(owners[1...]), from: (0..<5).filter { !owners[1...].contains($0) })
+        let others = (0..<5).filter { !owners.contains($0) }
+        cluster.partition(owners, from: others)
         if loss == .known { cluster.run(.seconds(30)) }
-        #expect(try set(if: .absent) == .absent)
-        #expect(try cluster.get("k", of: owners[0]).failure != nil)
-        #expect(try set(if: .always).failure?.outcome == .notApplied)
+        let delete = try cluster.ask(.put(PutRequest(key: key, content: .tombstone)), of: others[0])
+        #expect(delete.failure?.outcome == .notApplied, "\(delete)")
+        #expect(try cluster.put("k", "new", of: others[0]).dot != nil)
     }
 
-    @Test(arguments: [QuorumSize.quorum, .all])
-    func `a node that writes to more than a majority lets a key without a vote stay plain`(write: QuorumSize) throws {
-        var configuration = ShardConfiguration()
-        configuration.write = write
-        var shard = RequestShard(configuration: configuration, view: try #require(cluster.hosts[owners[0]].node).view)
-        var effects = Effects<RequestEffect>()
-        let delete = AtomicCommand(AtomicOperation(.delete, givesWay: .withoutMajority), on: key)
-        shard.handle(.request(.atomic(delete), from: .client(1)), at: .zero, into: &effects)
-        let all = effects.takeAll()
-        let reads = all.contains { if case .load = $0 { true } else { false } }
-        let proposes = all.contains { if case .atomic = $0 { true } else { false } }
-        #expect(reads == (write == .all) && proposes != reads)
-    }
-
-    @Test func `an operation does not give way because of an owner that has forgotten its vote`() throws {
+    @Test func `a delete is not plain because of an owner that has forgotten its vote`() throws {
         let image = cluster.hosts[owners[0]].fileSystem.image()
         isolate(2, .known)
         #expect(try set("a").dot != nil)
@@ -171,7 +173,7 @@ import WireFormat
         .map { $0 != nil }
         try #require(haveCopy == [false, true, false])
 
-        let delete = AtomicCommand(AtomicOperation(.delete, givesWay: .withoutVote), on: key)
+        let delete = AtomicCommand(CountedDelete.operation, on: key)
         let response = try cluster.ask(.atomic(delete), of: owners[2])
         #expect(response.dot != nil, "\(response)")
     }

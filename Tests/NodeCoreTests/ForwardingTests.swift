@@ -121,22 +121,6 @@ import Testing
         #expect(forwarded.options.write == sent)
     }
 
-    @Test func `a forwarded operation that has found no value has not fallen back`() throws {
-        var sender = try Sender.make()
-        let take = AtomicOperation(.delete, returning: .oldValue, givesWay: .withoutMajority)
-        let request = try #require(Request(.atomic(AtomicCommand(take, on: sender.put.key))))
-        let sent = try sender.reportTime(sender.receive(.request(request, from: .client(1))))
-        guard case .send(.coordinate, _, let call)? = sent.first else {
-            Issue.record("\(sent)")
-            return
-        }
-        var effects = Effects<RequestEffect>()
-        sender.shard.handle(.replicaResponse(call, .coordinated(.absent, at: nil)), at: sender.now, into: &effects)
-        var responses: [KeyResponse] = []
-        for case .reply(let response, _) in effects.takeAll() { responses.append(response) }
-        #expect(responses == [.absent])
-    }
-
     @Test func `a write is sent once the coordinator has reported its time, and the next one at once`() throws {
         var sender = try Sender.make()
         let first = try sender.reportTime(sender.submit())

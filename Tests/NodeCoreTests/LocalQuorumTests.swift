@@ -85,24 +85,17 @@ import WireFormat
         }
     }
 
-    @Test func `the writes that Redis clients expect to fall back do so at a site that is cut off`() throws {
-        let operations = [
-            AtomicOperation(.delete, givesWay: .withoutVote),
-            AtomicOperation(.expire(.after(milliseconds: 60_000)), givesWay: .withoutMajority),
-        ]
+    @Test func `a site that is cut off deletes for Redis clients, and refuses to renew`() throws {
         withSites { sites in
             sites.cut(1)
             sites.cluster.run(for: 15_000)
-            for operation in operations {
-                _ = sites.cluster.ask(Self.put(RequestOptions()), of: 0)
-                var write = AtomicOrPlain(AtomicCommand(operation, on: Self.key))
-                let read = KeyResponse(try #require(sites.cluster.ask(write.first, of: 1))).answering(operation)
-                guard case .send(let request) = write.receive(read, now: { 0 }) else {
-                    Issue.record("\(operation.change) gets \(read)")
-                    continue
-                }
-                #expect(KeyResponse(try #require(sites.cluster.ask(request, of: 1))).dot != nil)
-            }
+            _ = sites.cluster.ask(Self.put(RequestOptions()), of: 0)
+            let renewal = AtomicCommand(AtomicOperation(.expire(.after(milliseconds: 60_000))), on: Self.key)
+            #expect(failure(of: sites.cluster.ask(.atomic(renewal), of: 1))?.outcome == .notApplied)
+            var delete = CountedDelete(of: Self.key)
+            let read = KeyResponse(try #require(sites.cluster.ask(delete.first, of: 1)))
+            guard case .send(let request) = delete.receive(read, now: { 0 }) else { throw CancellationError() }
+            #expect(KeyResponse(try #require(sites.cluster.ask(request, of: 1))).dot != nil)
         }
     }
 

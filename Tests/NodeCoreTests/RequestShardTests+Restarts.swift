@@ -29,25 +29,13 @@ extension RequestShardTests {
         _ = run.receive(.replicaResponse(others[0], .differentView(.zero)))
         let again = run.wait(.milliseconds(100))
         let merge = try #require(Self.merges(again).first)
-        var pulled = Object()
-        let dot = pulled.write(
-            .tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[1], epoch: 1))
-        var written = Object()
-        written.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: Self.ids[0], epoch: 1))
-        let report = try #require(pulled.unseen(by: written))
-        var effects = run.receive(.prepared(merge, .written(object: report, dot: dot)))
+        let dot = Dot(actor: ActorID(node: Self.ids[0], epoch: 1), counter: 1)
+        var effects = run.receive(.prepared(merge, .written(object: Object(), dot: dot)))
         effects += run.receive(.committed(merge, nil))
         effects += run.receive(.replicaResponse(try #require(Self.calls(again).first), .stored(durable: true)))
-        guard effects.count == 1, case .store(let second, .write(let write)) = effects[0],
-            case .seen(let seen) = write.seeing
-        else {
-            Issue.record("there is no second write, but \(effects)")
-            return
-        }
-        #expect(seen.contains(dot))
-        // The first write has taken effect, so a rejection of the second must not invite a retry.
-        let failures = Self.replies(run.receive(.prepared(second, .refused(.busy)))).map(\.failure?.outcome)
-        #expect(failures == [.unknown])
+        #expect(Self.replies(effects).isEmpty)
+        effects = run.receive(.replicaResponse(try #require(Self.calls(again).last), .failed))
+        #expect(Self.replies(effects).map(\.failure?.outcome) == [.unknown])
     }
 
     @Test func `a write that its store has rejected counts again after a restart`() throws {

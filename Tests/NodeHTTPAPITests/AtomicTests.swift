@@ -10,7 +10,7 @@ import Testing
 @Suite("Atomic writes")
 struct AtomicTests {
     private static let key = ByteBuffer(string: "a")
-    private static let terms = WriteTerms(owners: 3, write: .quorum, timeout: 5_000_000_000)
+    private static let terms = WriteTerms(owners: 3, timeout: 5_000_000_000)
     private static let actor = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
     private static let absent = ["If-None-Match": "*"]
 
@@ -47,10 +47,9 @@ struct AtomicTests {
     }
 
     private func request(
-        _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition,
-        givesWay: AtomicOperation.GivingWay = .never
+        _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition
     ) -> KeyRequest {
-        let operation = AtomicOperation(change, if: condition, siblings: .all, returning: .object, givesWay: givesWay)
+        let operation = AtomicOperation(change, if: condition, siblings: .all, returning: .object)
         return .atomic(AtomicCommand(operation, on: Self.key))
     }
 
@@ -58,7 +57,7 @@ struct AtomicTests {
         let (old, new) = (Self.object("0"), Self.object("1"))
         let put = try await ask("PUT", "ttl=1", ["If-Match": Self.tag(old)], body: "1", script: [Self.written(new)])
         let set = AtomicOperation.Change.set(ByteBuffer(string: "1"), contentType: "", .after(milliseconds: 1000))
-        #expect(put.requests == [request(set, if: .unchanged(since: old.context), givesWay: .withoutMajority)])
+        #expect(put.requests == [request(set, if: .unchanged(since: old.context))])
         #expect(put.response.status == 204 && put.response["X-Toystore-Atomic"] == "true")
         #expect(put.response["ETag"] == Self.tag(new) && put.response["X-Toystore-Context"] == Self.context(new))
 
@@ -69,61 +68,53 @@ struct AtomicTests {
         #expect(try await ask("PUT").response["X-Toystore-Atomic"] == nil)
     }
 
-    /// Each has a query, the node's owners and W, and `X-Toystore-Atomic` or else the rejected parameter.
-    private static let choices: [(String, Int, QuorumSize, String)] = [
-        ("", 3, .quorum, "true"), ("", 3, .one, "true"), ("", 3, .all, "false"), ("w=2", 3, .all, "true"),
-        ("w=2&pw=quorum&dw=2&r=1&sloppy=false", 3, .quorum, "true"), ("atomic=false", 3, .quorum, "false"),
-        ("w=1", 3, .quorum, "false"), ("dw=1", 3, .quorum, "false"), ("w=2", 5, .quorum, "false"),
-        ("w=3", 5, .quorum, "true"), ("w=all", 3, .quorum, "false"), ("pw=3", 3, .quorum, "false"),
-        ("w=all", 2, .quorum, "true"), ("w=2", 1, .quorum, "false"), ("atomic=true&w=1", 3, .quorum, "true"),
-        ("atomic=true", 3, .all, "true"), ("atomic=true&w=all", 3, .quorum, "w"), ("atomic=true&dw=3", 3, .one, "dw"),
+    /// Each has a query, the number of owners, and `X-Toystore-Atomic` or else the rejected parameter.
+    private static let choices: [(String, Int, String)] = [
+        ("", 3, "true"), ("w=2&pw=quorum&dw=2&r=1&sloppy=false", 3, "true"), ("atomic=false", 3, "false"),
+        ("atomic=false&w=all", 3, "false"), ("w=1", 3, "true"), ("dw=1", 3, "true"), ("w=2", 5, "true"),
+        ("w=3", 5, "true"), ("w=all", 3, "w"), ("pw=3", 3, "pw"), ("w=all", 2, "true"), ("w=2", 1, "w"),
+        ("atomic=true&w=1", 3, "true"), ("atomic=true&w=all", 3, "w"), ("atomic=true&dw=3", 3, "dw"),
     ]
 
     @Test(arguments: choices)
-    func `a write is atomic only if a majority is what it asks for`(
-        query: String, owners: Int, write: QuorumSize, expected: String
+    func `a write with a condition is atomic or is refused, unless it asks to be plain`(
+        query: String, owners: Int, expected: String
     ) async throws {
-        let terms = WriteTerms(owners: owners, write: write, timeout: 1)
+        let terms = WriteTerms(owners: owners, timeout: 1)
         let (response, requests) = try await ask("PUT", query, Self.absent, terms: terms)
         #expect(try response["X-Toystore-Atomic"] ?? response.problem().parameter == expected)
         let sent = requests.map { if case .atomic = $0 { "true" } else { "false" } }
         #expect(sent == (Bool(expected) == nil ? [] : [expected]))
     }
 
-    @Test func `a write that may leave siblings is not atomic`() async throws {
+    @Test func `a write with a condition that may leave siblings is refused`() async throws {
         let (tag, context) = (Self.tag(Self.object("0")), Self.context(Self.object("0")))
         for (name, value, seen, isAtomic) in [
             ("If-Match", tag, context, true), ("If-None-Match", "*", "none", true), ("If-Match", tag, "none", false),
             ("If-Match", "*", context, false),
         ] {
             let fields = [name: value, "X-Toystore-Context": seen]
-            #expect(try await ask("PUT", "", fields).response["X-Toystore-Atomic"] == "\(isAtomic)")
+            let (response, requests) = try await ask("PUT", "", fields)
+            #expect(isAtomic ? response["X-Toystore-Atomic"] == "true" : response.text.contains("atomic=false"))
+            #expect(requests.isEmpty == !isAtomic)
             #expect(try await ask("PUT", "atomic=true", fields).requests.isEmpty == !isAtomic)
         }
     }
 
     @Test func `the service of another program gets no atomic operation`() async throws {
-        let plain = try await ask("PUT", "", Self.absent, terms: nil).response
+        #expect(try await ask("PUT", "", Self.absent, terms: nil).response.status == 400)
+        let plain = try await ask("PUT", "atomic=false", Self.absent, terms: nil).response
         #expect(plain.status == 204 && plain["X-Toystore-Atomic"] == "false")
         #expect(try await ask("POST", "increment=1", terms: nil).response.status == 400)
     }
 
-    @Test func `the fallback is the plain write, in the rest of the time`() async throws {
-        let (response, requests) = try await ask("PUT", "", Self.absent, body: "1", script: [.fellBack(Object())])
-        #expect(response.status == 204 && response["X-Toystore-Atomic"] == "false")
-        try #require(requests.count == 2)
-        for (query, left) in [("", Int64(3_000_000_000)), ("timeout=3s", 1_000_000_000), ("timeout=1s", 1_000_000)] {
-            let write = try KeyWrite(
-                key: Self.key, content: .tombstone, fields: KeyWrite.Fields(ifMatch: "*", contextName: ""),
-                parameters: QueryParameters(query: query[...], known: [.timeout], limits: HTTPAPIConfiguration()))
-            var steps = WriteSteps(write: write, terms: Self.terms)
-            _ = steps.begin()
-            let step = steps.step(after: .fellBack(Self.object("0")), elapsed: 2_000_000_000)
-            let plain = PutRequest(
-                key: Self.key, content: .tombstone, precondition: .present, options: RequestOptions(timeout: left))
-            let sent: KeyRequest? = if case .send(let request) = step { request } else { nil }
-            #expect(sent == .put(plain))
-        }
+    @Test(arguments: ["PUT", "DELETE"])
+    func `a condition on a date is refused, unless a tag takes its place`(method: String) async throws {
+        var fields = ["If-Unmodified-Since": "Sat, 01 Jan 2000 00:00:00 GMT"]
+        let (response, requests) = try await ask(method, "", fields)
+        #expect(response.status == 400 && response.text.contains("If-Match") && requests.isEmpty)
+        fields["If-Match"] = "*"
+        #expect(try await ask(method, "", fields, script: [.failed(.preconditionFailed)]).response.status == 412)
     }
 
     @Test func `a delete of a key without a value succeeds if its condition holds`() async throws {
@@ -167,11 +158,10 @@ struct AtomicTests {
         }
     }
 
-    @Test func `in a batch, an operation waits for the fallback of the one before it`() async throws {
+    @Test func `in a batch, an operation waits for the one before it`() async throws {
         let node = FakeNode(terms: Self.terms)
-        let dot = Self.object("1").siblings[0].dot
         node.withState {
-            $0.script = [.fellBack(Object()), .written(dot: dot, object: nil), Self.written(Self.object("3"))]
+            $0.script = [Self.written(Self.object("1")), Self.written(Self.object("3"))]
         }
         let body = """
             [{"op": "put", "key": "a", "value": "MQ==", "ifNoneMatch": "*"},
@@ -183,9 +173,9 @@ struct AtomicTests {
         let answers = try await TestServer.run(node: node) { try await $0.ask("POST", "/v1/kv:batch", body: body) }
             .json([ReadAnswer].self)
         #expect(answers.map(\.status) == [204, 200, 204, 400, 404])
-        #expect(answers.map(\.atomic) == [false, true, false, nil, nil])
+        #expect(answers.map(\.atomic) == [true, true, false, nil, nil])
         #expect(answers[1].values?.map(\.text) == ["3"])
-        #expect(node.withState { $0.requests[2] } == request(.increment(2), if: .always))
+        #expect(node.withState { $0.requests[1] } == request(.increment(2), if: .always))
     }
 
     @Test(arguments: [true, false], [true, false])

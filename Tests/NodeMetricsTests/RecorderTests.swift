@@ -113,14 +113,14 @@ extension MetricsRecorder {
             return CountedEvent.allCases.filter { recorder.count(of: $0) != before[$0.rawValue] }
         }
         let strict = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete), on: key))
-        let yielding = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete, givesWay: .withoutVote), on: key))
+        let yielding = CountedDelete(of: key).first
         let written = KeyResponse.written(dot: Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), object: nil)
         #expect(count(strict, written) == [.atomicDone])
         #expect(count(strict, .returned(key, dot: written.dot)) == [.atomicDone])
         #expect(count(strict, .returned(key, dot: nil)) == [.atomicConditionFailed])
         #expect(count(yielding, .failed(.preconditionFailed)) == [.atomicConditionFailed])
         #expect(count(strict, .absent) == [.atomicConditionFailed])
-        #expect(count(yielding, .fellBack(Object())) == [.atomicFallback])
+        #expect(count(yielding, .absent) == [])
         #expect(count(strict, .failed(.invalid("not a number"))) == [.atomicNotApplied])
         #expect(count(strict, .failed(.storage("full", outcome: .unknown))) == [.atomicUnknown])
         #expect(count(.put(PutRequest(key: key, content: .tombstone, precondition: .absent)), written) == [])

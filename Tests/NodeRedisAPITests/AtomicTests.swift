@@ -26,7 +26,7 @@ import Testing
             try connect(isStrict: isStrict).send(command)
             switch try #require(node.held.last).request {
             case .put: return "plain"
-            case .atomic(let command): return "\(command.operation.givesWay)"
+            case .atomic(let command): return command.operation.needsVote ? "delete" : "atomic"
             case .get(let get) where get.options.sloppy: return get.isStrictForRegisters ? "read" : "sloppy"
             case .get(let get): return get.options.read == .quorum ? "strict" : "strict without a majority"
             }
@@ -36,18 +36,19 @@ import Testing
     @Test(arguments: [
         ("read", ["GET a", "MGET a", "EXISTS a", "TTL a", "GETEX a", "GETRANGE a 0 1", "HGET a b", "TOUCH a"]),
         ("plain", ["SET a 1", "SET a 1 EX 9", "SETEX a 9 1", "PSETEX a 9 1", "MSET a 1"]),
-        ("withoutVote", ["DEL a", "UNLINK a"]),
-        ("withoutMajority", ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "EXPIRE a 9", "PERSIST a"]),
-        ("withoutMajority", ["SET a 1 GET", "SET a 1 KEEPTTL"]),
-        ("never", ["SET a 1 NX", "SET a 1 XX GET", "SET a 1 IFEQ 1 KEEPTTL", "SETNX a 1", "EXPIRE a 9 GT"]),
-        ("never", ["INCR a", "DECRBY a 1", "INCRBYFLOAT a 1", "APPEND a 1", "SETRANGE a 0 1", "DELIFEQ a 1"]),
-        ("never", ["HSET a b 1", "LPOP a", "SETBIT a 0 1", "EVAL return 1 a"]),
+        ("delete", ["DEL a", "UNLINK a"]),
+        ("atomic", ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "EXPIRE a 9", "PERSIST a"]),
+        ("atomic", ["SET a 1 GET", "SET a 1 KEEPTTL"]),
+        ("atomic", ["SET a 1 NX", "SET a 1 XX GET", "SET a 1 IFEQ 1 KEEPTTL", "SETNX a 1", "EXPIRE a 9 GT"]),
+        ("atomic", ["INCR a", "DECRBY a 1", "INCRBYFLOAT a 1", "APPEND a 1", "SETRANGE a 0 1", "DELIFEQ a 1"]),
+        ("atomic", ["HSET a b 1", "LPOP a", "SETBIT a 0 1", "EVAL return 1 a"]),
     ])
-    func `a command has its kind of request, and no fallback if the node is strict`(
+    func `a command has its kind of request, and is never plain if the node is strict`(
         kind: String, commands: [String]
     ) throws {
         #expect(try requests(of: commands) == commands.map { _ in kind })
-        #expect(try requests(of: commands, isStrict: true) == commands.map { _ in kind == "read" ? "strict" : "never" })
+        #expect(
+            try requests(of: commands, isStrict: true) == commands.map { _ in kind == "read" ? "strict" : "atomic" })
     }
 
     @Test func `a scan is strict if the node is`() throws {
@@ -55,23 +56,20 @@ import Testing
         #expect(node.listRequests.map(\.options.sloppy) == [true, false])
     }
 
-    @Test func `without a majority, only a key without a register gets plain writes in place of atomic ones`() throws {
+    @Test func `without a majority, only SET, GET and DEL work`() throws {
         let connection = try connect()
         #expect(connection.send("SET a 1 EX 9", "SET b 1", "INCR c") == "+OK|+OK|:1|")
         node.hasMajority = false
-        #expect(
-            connection.send("SET a 2 KEEPTTL GET", "TTL a", "PERSIST a", "PERSIST a", "GETSET a 3", "GETEX a PX 5")
-                == "$1|1|:9|:1|:0|$1|2|$1|3|")
-        #expect(connection.send("PTTL a", "GETDEL a", "EXPIRE a 9", "EXPIRE b 0", "DEL b") == ":5|$1|3|:0|:1|:0|")
-        for command in ["INCR a", "SET a 1 NX", "GETSET c 1", "EXPIRE c 9", "DEL c", "DEL a c"] {
+        let commands = ["SET a 2 KEEPTTL", "SET a 2 GET", "PERSIST a", "GETSET a 3", "GETEX a PX 5", "GETDEL a"]
+        for command in commands + ["EXPIRE a 1", "INCR a", "SET a 1 NX", "DEL c", "DEL z c"] {
             #expect(connection.send(command).hasPrefix("-CLUSTERDOWN not applied: "), "\(command)")
         }
+        #expect(connection.send("GET a", "TTL a", "SET a 2", "DEL b", "DEL b") == "$1|1|:9|+OK|:1|:0|")
     }
 
     @Test(arguments: ["GETSET a 1", "GETDEL a", "GETEX a EX 9", "SET a 1 GET"])
-    func `a plain write in place of an atomic one does not take a collection for a string`(command: String) throws {
+    func `an atomic write does not take a collection for a string`(command: String) throws {
         node.put("a", #"["x"]"#, as: ValueKind.list.contentType)
-        node.hasMajority = false
         #expect(try connect().send(command, "LLEN a", "TTL a") == "-\(CommandError.wrongType.text)|:1|:-1|")
     }
 
@@ -103,7 +101,7 @@ import Testing
         connection.release(at: 1)
         connection.release()
         let again = try #require(node.held.first?.request)
-        let delete = AtomicOperation(.delete, givesWay: .withoutVote)
+        let delete = CountedDelete.operation
         #expect(again == .atomic(AtomicCommand(delete, on: ByteBuffer(string: "a"))))
         #expect(connection.release() == ":1|" && node.siblings(of: "a").isEmpty)
     }

@@ -31,54 +31,6 @@ import Testing
         #expect(connection.send("TOY.SIBLINGS a") == "*2|\(sibling("new"))\(sibling("old"))")
     }
 
-    @Test func `a plain expiry applies to a value that was written after its read`() throws {
-        let connection = try TestConnection(to: node)
-        node.put("a", "old")
-        (node.hasMajority, node.isHolding) = (false, true)
-        connection.send("EXPIRE a 10")
-        connection.release()
-        node.put("a", "new")
-        #expect((0..<3).map { _ in connection.release() } == ["", "", ":1|"])
-        #expect(node.siblings(of: "a").map(\.content) == [.value(ByteBuffer(string: "new"), contentType: "text/plain")])
-        #expect(node.siblings(of: "a").map(\.expiry) == [node.wall + 10_000])
-    }
-
-    @Test(arguments: ["GETSET a x", "GETDEL a", "SET a x KEEPTTL", "DEL a"])
-    func `a fallback never destroys a write that it has not read`(command: String) throws {
-        let connection = try TestConnection(to: node)
-        node.put("a", "old")
-        (node.hasMajority, node.isHolding) = (false, true)
-        connection.send(command)
-        var reply = ""
-        for attempt in 0...AtomicOrPlain.conditionalAttempts {
-            connection.release()
-            node.put("a", "\(attempt)")
-            reply = connection.release()
-        }
-        #expect(!reply.isEmpty && !reply.hasPrefix("-"))
-        let last = ByteBuffer(string: "\(AtomicOrPlain.conditionalAttempts)")
-        #expect(node.siblings(of: "a").contains { $0.value == last })
-    }
-
-    @Test(arguments: ["EXPIRE a 10", "GETEX a EX 10"])
-    func `a plain change of the expiry fails rather than bring back an older value`(command: String) throws {
-        let connection = try TestConnection(to: node)
-        node.put("a", "old")
-        (node.hasMajority, node.isHolding) = (false, true)
-        connection.send(command, "INCR z")
-        var reply = ""
-        for attempt in 1...AtomicOrPlain.expiryAttempts {
-            connection.release()
-            node.put("a", "\(attempt)")
-            try #require(!node.held.isEmpty)
-            reply = connection.release()
-            try #require(reply.isEmpty == (attempt < AtomicOrPlain.expiryAttempts))
-        }
-        #expect(reply.hasPrefix("-TRYAGAIN ") && node.siblings(of: "a").map(\.expiry) == [0])
-        #expect(
-            node.held.isEmpty && reply.contains("|-"), "the client repeats it, so the next write must not overtake it")
-    }
-
     @Test func `a command that has written some keys does not invite a retry`() throws {
         node.failures[ByteBuffer(string: "b")] = .busy(retryAfterMilliseconds: 1)
         #expect(

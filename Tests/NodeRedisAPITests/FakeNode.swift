@@ -92,8 +92,7 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
     }
 
     private func apply(_ operation: AtomicOperation, to key: ByteBuffer, at timestamp: HybridTimestamp) -> KeyResponse {
-        let givesWay = operation.givesWay == .withoutVote || operation.givesWay == .withoutMajority && !hasMajority
-        if givesWay, !keysWithVotes.contains(key) { return .fellBack(objects[key] ?? Object()) }
+        if operation.needsVote, !keysWithVotes.contains(key) { return read(key) }
         guard hasMajority else {
             return .failed(.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
         }

@@ -28,7 +28,7 @@ final class TestConnection {
         configuration.performWithoutKey = otherThread
         let gate = Gate(
             before: node, policy: policy, reception: reception,
-            writeTerms: { WriteTerms(owners: 3, write: .quorum, timeout: 1) }, groups: groups, metrics: metrics)
+            writeTerms: { WriteTerms(owners: 3, timeout: 1) }, groups: groups, metrics: metrics)
         api = RedisAPI(
             service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
             wallClock: { node.wall }, tracer: tracer,

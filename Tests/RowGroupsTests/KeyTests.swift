@@ -23,7 +23,7 @@ import Testing
             if case .failed(let failure, let isCertain) = result { "\(failure.kind) \(isCertain)" } else { "\(result)" }
         }
         let responses: [KeyResponse] = [
-            .failed(.preconditionFailed), .failed(.tooLarge(limit: 1)), .failed(.invalid("")), .fellBack(Object()),
+            .failed(.preconditionFailed), .failed(.tooLarge(limit: 1)), .failed(.invalid("")),
         ]
         #expect(
             responses.map { text(keys.result(of: $0)) } == [

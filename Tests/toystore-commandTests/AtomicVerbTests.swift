@@ -7,23 +7,17 @@ import WireFormat
 @testable import CommandSupport
 @testable import toystore
 
-/// What the verbs do if an operation is not atomic, or fails. `atomic-commands.sh` runs them with real nodes.
+/// What the verbs do if an operation fails. `atomic-commands.sh` runs them with real nodes.
 @Suite(.timeLimit(.minutes(1))) struct AtomicVerbTests {
     private static let rejection = RequestFailure.refused(.request, .invalid("put"))
 
-    @Test(arguments: [false, true])
-    func `a conditional write that cannot be atomic is plain, and says so`(isEarlierRelease: Bool) async throws {
+    @Test(arguments: [["put", "key", "a", "--if-absent", "--quiet"], ["delete", "key", "--if-present"]])
+    func `a conditional write without a majority is refused`(_ call: [String]) async throws {
         try await StoringNode.run { node in
-            if isEarlierRelease {
-                for number in [1, 3] { node.fail(write: number, with: (Self.rejection, isApplied: false)) }
-            }
-            let put = await node.toystore("put", "key", "a", "--if-absent")
-            #expect(put.status == .success && put.text == "stored “key”: 1 B\n" && put.complaint.contains("not atomic"))
-            #expect(await node.toystore("get", "key").text == "a")
-            let delete = await node.toystore("delete", "key", "--if-present", "--json")
-            #expect(delete.text.contains("\"atomic\" : false") && delete.complaint.isEmpty)
-            let plain = await node.toystore("put", "key", "a", "--json")
-            #expect(plain.status == .success && !plain.text.contains("atomic"))
+            node.refuse(with: .timeout(required: 2, available: 1, outcome: .notApplied))
+            let output = await toystoreProgram(call + ["--node", node.address])
+            #expect(output.status == .cannotServe && output.complaint.contains("Nothing was written."))
+            #expect(node.requests.allSatisfy { if case .atomic = $0 { true } else { false } } && !node.requests.isEmpty)
         }
     }
 
@@ -31,7 +25,7 @@ import WireFormat
         try await StoringNode.run { node in
             node.fail(write: 1, with: (.timeout(required: 2, available: 1, outcome: .unknown), isApplied: false))
             let put = await node.toystore("put", "key", "a", "--if-absent")
-            #expect(put.status == .cannotServe && put.complaint.contains("may or may not") && node.requests.count == 1)
+            #expect(put.status == .unknown && put.complaint.contains("before you repeat") && node.requests.count == 1)
         }
     }
 

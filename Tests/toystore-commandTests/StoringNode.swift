@@ -161,8 +161,7 @@ final class StoringNode: Sendable {
                 return faults.byNumber[faults.count]
             }
             if let fault, !fault.isApplied { return .failed(fault.failure) }
-            // Atomic operations fall back to plain writes.
-            guard case .put(let put) = request else { return .absent }
+            guard let put = Self.plainForm(of: request) else { return .absent }
             guard objects.withLock({ put.precondition.holds(for: $0[put.key] ?? Object(), at: 0) }) else {
                 return .failed(.preconditionFailed)
             }
@@ -174,6 +173,27 @@ final class StoringNode: Sendable {
             }
             return fault.map { .failed($0.failure) } ?? .written(dot: dot, object: nil)
         }
+    }
+
+    /// Returns a write that has the effect of a request at a single node.
+    private static func plainForm(of request: KeyRequest) -> PutRequest? {
+        if case .put(let put) = request { return put }
+        guard case .atomic(let command) = request else { return nil }
+        var put = PutRequest(key: command.key, content: .tombstone)
+        switch command.operation.change {
+        case .delete, .set(_, _, .at(milliseconds: 1)): break
+        case .set(let bytes, let type, let expiry):
+            (put.content, put.expiry) = (.value(bytes, contentType: type), expiry ?? .never)
+        default: return nil
+        }
+        switch command.operation.condition {
+        case .always: break
+        case .absent: put.precondition = .absent
+        case .present: put.precondition = .present
+        case .unchanged(let context): put.precondition = .unchanged(since: context)
+        default: return nil
+        }
+        return put
     }
 
     private final class Delegate: RPCConnectionDelegate {

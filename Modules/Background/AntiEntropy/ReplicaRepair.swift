@@ -99,6 +99,9 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         proceed(at: now, into: &effects)
     }
 
+    /// Whether a peer has been away, and was not compared since. O(members).
+    package var awaitsComparison: Bool { peers.contains { $0.absence != .compared } }
+
     /// The peers with common partitions that have been away, and were not compared since. O(partitions) for each.
     package var uncompared: [NodeID] {
         peers.filter { $0.absence != .compared && view?.partitions(sharedWith: $0.node).isEmpty == false }.map(\.node)

@@ -2,8 +2,7 @@ import Causality
 import Coordinator
 import NodeCore
 
-/// The service of another program, which has only gets and puts. An atomic operation falls back to a read if it may, as
-/// it does beside members of an earlier release.
+/// The service of another program, which has only gets and puts. Its keys have no votes.
 struct ForeignKeyService: KeyService {
     let service: any NodeService
 
@@ -16,12 +15,10 @@ struct ForeignKeyService: KeyService {
             service.serve(.get(get), via: interface) { completion(KeyResponse($0)) }
         case .put(let put):
             service.serve(.put(put), via: interface) { completion(KeyResponse($0)) }
-        case .atomic(let command) where command.operation.givesWay == .never:
+        case .atomic(let command) where !command.operation.needsVote:
             completion(.failed(.invalid("the service behind this port has no atomic operations")))
         case .atomic(let command):
-            service.serve(.get(GetRequest(key: command.key)), via: interface) {
-                completion(KeyResponse($0).answering(command.operation))
-            }
+            service.serve(.get(GetRequest(key: command.key)), via: interface) { completion(KeyResponse($0)) }
         }
     }
 }

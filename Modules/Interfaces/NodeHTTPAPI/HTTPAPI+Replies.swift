@@ -24,7 +24,7 @@ extension HTTPAPI {
             let reply = Reply(object, key: key, at: time ?? configuration.wallClock(), as: presentation)
             // A read can be retried. A write has happened, and is reported even if there is no room.
             return reply.body.readableBytes > 0 && !answers.haveRoom ? Reply(noRoom) : reply
-        case .absent, .written, .returned, .fellBack:
+        case .absent, .written, .returned:
             return .noValue
         case .failed(let failure):
             return Reply(Problem(failure, isWrite: false))

@@ -38,15 +38,13 @@ extension KeyValueStore {
         while true {
             let read = try await get(key, options: remainingOptions())
             let value = try merge(read.distinctValues)
-            let precondition = Precondition.unchanged(since: read.context.context)
+            // The precondition only spares siblings, so it need not be atomic.
+            let write: PutRequest = PutRequest(
+                key: key, content: value.map { .value($0, contentType: contentType) } ?? .tombstone, seeing: read.seen,
+                precondition: .unchanged(since: read.context.context),
+                expiry: value == nil ? .never : try Expiry(timeToLive: timeToLive), options: remainingOptions())
             do throws(ClientFailure) {
-                if let value {
-                    try await put(
-                        value, for: key, contentType: contentType, seeing: read.seen, precondition: precondition,
-                        timeToLive: timeToLive, options: remainingOptions())
-                } else {
-                    try await delete(key, seeing: read.seen, precondition: precondition, options: remainingOptions())
-                }
+                _ = try await perform(write)
                 return value
             } catch {
                 let hasTime = Instant.now.duration(to: deadline) > pause.longest * 2

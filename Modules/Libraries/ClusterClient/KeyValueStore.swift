@@ -61,8 +61,8 @@ extension KeyValueStore {
     ///   - contentType: The media type, at most 255 bytes of UTF-8.
     ///   - seen: What the write replaces: everything that W replicas have, or only what a read returned
     ///     (``ReadResult/seen``), so that values written since then stay as siblings.
-    ///   - precondition: What must hold at the coordinating owner. Otherwise the write fails with `preconditionFailed`.
-    ///     This is not atomic; the form with `if:` is.
+    ///   - precondition: What must hold. Otherwise the write fails with `preconditionFailed`. With one, the write is
+    ///     atomic, as in the form with `if:`.
     ///   - timeToLive: How long the value exists, at least a millisecond; `nil` for ever. The clock of
     ///     this host does not matter.
     ///   - options: How many replicas must store the value, and the time limit.
@@ -73,9 +73,9 @@ extension KeyValueStore {
         precondition: Precondition = .none, timeToLive: Duration? = nil, options: RequestOptions = RequestOptions()
     ) async throws(ClientFailure) -> WriteResult {
         try await perform(
-            PutRequest(
+            checking: PutRequest(
                 key: key, content: .value(value, contentType: contentType), seeing: seen, precondition: precondition,
-                expiry: Expiry(timeToLive: timeToLive), options: options))
+                expiry: Expiry(timeToLive: timeToLive), options: options), timeToLive: timeToLive)
     }
 
     /// Deletes a key. Succeeds even if the key does not exist. Parameters and failures are those of a put.
@@ -85,7 +85,8 @@ extension KeyValueStore {
         options: RequestOptions = RequestOptions()
     ) async throws(ClientFailure) -> WriteResult {
         try await perform(
-            PutRequest(key: key, content: .tombstone, seeing: seen, precondition: precondition, options: options))
+            checking: PutRequest(
+                key: key, content: .tombstone, seeing: seen, precondition: precondition, options: options))
     }
 }
 

@@ -14,7 +14,7 @@ extension ToystoreClient: KeyValueStore {
         switch answer.response {
         case .found(let object): return ReadResult(object, key: request.key, wall: 0)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
-        case .written, .returned, .fellBack, .failed, nil: throw answer.malformed(.invalid("answer to a read"))
+        case .written, .returned, .failed, nil: throw answer.malformed(.invalid("answer to a read"))
         }
     }
 
@@ -47,23 +47,6 @@ extension ToystoreClient: KeyValueStore {
         } catch {
             throw AtomicFailure(error)
         }
-    }
-
-    /// Performs an atomic operation that may fall back, and returns a response that has a dot, or `fellBack`.
-    package func perform(_ command: AtomicCommand, isDelete: Bool) async throws(ClientFailure) -> KeyResponse {
-        let answer: Answer
-        do {
-            answer = try await send(command, isDelete: isDelete)
-        } catch {
-            guard error == Self.earlierRelease, command.operation.givesWay != .never else { throw error }
-            return .fellBack(Object())
-        }
-        let response: KeyResponse? = answer.response?.answering(command.operation)
-        if case .fellBack(let object) = response { return .fellBack(object) }
-        guard let response, response.dot != nil else {
-            throw answer.malformed(.invalid("answer to an atomic operation"))
-        }
-        return response
     }
 
     private func send(_ command: AtomicCommand, isDelete: Bool) async throws(ClientFailure) -> Answer {

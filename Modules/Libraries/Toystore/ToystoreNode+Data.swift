@@ -20,7 +20,7 @@ extension ToystoreNode {
         case .found(let object): return ReadResult(object, key: request.key, wall: wall)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
         case .failed(let failure): throw .failed(RequestFailure(failure))
-        case .written, .returned, .fellBack: throw .invalid("unexpected response to a read")
+        case .written, .returned: throw .invalid("unexpected response to a read")
         }
     }
 
@@ -31,7 +31,7 @@ extension ToystoreNode {
         switch try await response(to: admit(KeyRequest(.put(request)))) {
         case .written(let dot, _), .returned(_, _, let dot?): return WriteResult(dot, of: request)
         case .failed(let failure): throw .failed(RequestFailure(failure))
-        case .found, .absent, .returned, .fellBack:
+        case .found, .absent, .returned:
             throw .failed(.storage("unexpected response to a write", outcome: .unknown))
         }
     }

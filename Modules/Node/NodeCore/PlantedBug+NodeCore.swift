@@ -20,9 +20,16 @@ extension PlantedBug {
     package static var stoppingNodeCoordinates: PlantedBug { PlantedBug() }
     /// A node that stops says that it has applied no unanswered write, although it is still coordinating some.
     package static var farewellComesTooEarly: PlantedBug { PlantedBug() }
-    /// A write without a context replaces only what its coordinator has, so a delete at an owner that has just
-    /// returned leaves the value.
-    package static var staleCoordinatorIsTrusted: PlantedBug { PlantedBug() }
+    /// A coordinator that may have missed writes does not read first, so that its clients get unknown outcomes.
+    package static var coordinatorNeverDoubts: PlantedBug { PlantedBug() }
+    /// A write that replicas have reported is sent again, and gets a second dot.
+    package static var reportedWriteIsRepeated: PlantedBug { PlantedBug() }
+    /// A plain write of a key with an atomic write does without a majority.
+    package static var plainWriteIgnoresRegister: PlantedBug { PlantedBug() }
+    /// A delete without a context is acknowledged although no holder has taken part.
+    package static var deleteNeedsNoHolder: PlantedBug { PlantedBug() }
+    /// A replica counts although it has reported writes, which a write without a context then leaves as siblings.
+    package static var reportedWriteIsAcknowledged: PlantedBug { PlantedBug() }
     /// A request that finds too few nodes gets no response (this project's predecessor in Go).
     package static var tooFewNodesAreWaitedFor: PlantedBug { PlantedBug() }
     /// A replica serves requests that were made under a different view of its partition (riak_kv#1754).
@@ -79,8 +86,8 @@ extension PlantedBug {
     package static var unsettledReadIsAnswered: PlantedBug { PlantedBug() }
     /// A promise counts although its replica was restored since.
     package static var viewOmitsBoots: PlantedBug { PlantedBug() }
-    /// An operation gives way to plain writes although its key has a vote.
-    package static var fallbackOverlooksVote: PlantedBug { PlantedBug() }
+    /// A Redis `DEL` is a plain write although its key has a vote.
+    package static var deleteOverlooksVote: PlantedBug { PlantedBug() }
     /// A node reports that it is ready while it catches up.
     package static var nonVoterIsReady: PlantedBug { PlantedBug() }
     /// A disk is judged by the commits that it has finished, so one that hangs looks well.
@@ -105,7 +112,7 @@ extension PlantedBug {
     package static var receivingOwnerCoordinates: PlantedBug { PlantedBug() }
     /// A local write without a context replaces only what its coordinator has.
     package static var localWriteReadsNothing: PlantedBug { PlantedBug() }
-    /// A local write without a context asks for reports, so that writes of another site have it stored twice.
+    /// A local write without a context asks for reports, so that writes of another site make its outcome unknown.
     package static var localWriteAsksForReports: PlantedBug { PlantedBug() }
     /// A local write goes to the key's first owner, also if that is at another site.
     package static var sitesShareFirstOwner: PlantedBug { PlantedBug() }
@@ -115,8 +122,6 @@ extension PlantedBug {
     package static var proposerHidesLocalWrites: PlantedBug { PlantedBug() }
     /// The time in which a site was cut off counts for the eviction of its members.
     package static var cutCountsAsAbsence: PlantedBug { PlantedBug() }
-    /// A put that replicas have refused succeeds, whatever has replaced it.
-    package static var refusedPutIsAcknowledged: PlantedBug { PlantedBug() }
     /// A node reports a quorum that includes a member which does not vote.
     package static var quorumCountsNonVoters: PlantedBug { PlantedBug() }
     /// The same at a replica, which takes each promise for a key with a value for that of a delete.

@@ -125,18 +125,6 @@ public struct CausalContext: Hashable, Sendable {
             cloud: cloud.filter { $0.actor != first.actor })
     }
 
-    /// Returns the context without some sorted dots of one actor. The dots of the vector that follow the first of them
-    /// move into the cloud: the result is `nil` if there are more than `cloudLimit`. O((n + cloudLimit) log n).
-    func without(_ dots: [Dot], cloudLimit: Int) -> CausalContext? {
-        guard let first = dots.first else { return self }
-        let last: UInt64 = vector[first.actor]
-        guard last <= first.counter + UInt64(cloudLimit) else { return nil }
-        let moved: [Dot] = stride(from: first.counter, through: last, by: 1).map {
-            Dot(actor: first.actor, counter: $0)
-        }
-        return CausalContext(vector: ending(before: first).vector, cloud: Set(cloud + moved).subtracting(dots).sorted())
-    }
-
     /// Merges another sorted cloud into this one, and moves every dot that fits into the vector.
     private mutating func compact(_ other: [Dot]) {
         var beyond: [Dot] = []

@@ -69,21 +69,13 @@ extension Object {
     /// The write that has made this object, if that had no context: it has replaced all other siblings.
     package var replacingWrite: Sibling? { siblings.last }
 
-    /// Returns this copy as far as the coordinator of a write without a context has to learn of it: its dots, without
-    /// values. Returns `nil` if the object of that write knows all of them, which takes O(n + m).
+    /// Returns whether this copy knows a write that the object of a write without a context lacks. O(n + m).
     ///
-    /// The result includes replaced dots, because a third copy may still have them as siblings. Later writes of the
-    /// same coordinator, which have overtaken this one, are no reason for a report. Those that are siblings here are
-    /// left out if possible, so that they stay. The result may reach a copy only as the context of a new write.
-    package func unseen(by write: Object) -> Object? {
-        guard !write.context.descends(from: context), let dot = write.replacingWrite?.dot else { return nil }
-        let earlier = context.ending(with: dot)
-        guard !write.context.descends(from: earlier) else { return nil }
-        if PlantedBug.reportOmitsReplacedWrites.isPlanted { return Object(context: earlier, siblings: []) }
-        let later: [Dot] = siblings.map(\.dot).filter { $0.isLater(than: dot) }
-        // They overlap the write in time, so it may replace them if a context cannot leave them out.
-        return Object(
-            context: context.without(later, cloudLimit: CausalityLimits.client.cloud) ?? context, siblings: [])
+    /// Replaced writes count, because a third copy may still have them as siblings. Later writes of the same
+    /// coordinator, which have overtaken this one, do not.
+    package func hasWrites(unseenBy write: Object) -> Bool {
+        guard !write.context.descends(from: context), let dot = write.replacingWrite?.dot else { return false }
+        return !write.context.descends(from: context.ending(with: dot))
     }
 
     /// Returns the visible copy without the siblings that another one knows, for a quarantine. O(siblings × actors).
@@ -103,34 +95,9 @@ extension Object {
     /// Returns whether the object knows a write, and another has taken its place.
     package func hasReplaced(_ write: Dot) -> Bool { context.contains(write) && !siblings.contains { $0.dot == write } }
 
-    /// Returns whether only later writes of its own coordinator have taken the place of a write, apart from the
-    /// siblings that `other` knows. These began after it, so it has certainly had its turn.
-    package func isSuperseded(_ write: Dot, besides other: CausalContext = CausalContext()) -> Bool {
-        hasReplaced(write) && siblings.allSatisfy { $0.dot.isLater(than: write) || other.contains($0.dot) }
-    }
-
-    /// Removes the siblings that a node has stamped before `timestamp`, in order to repeat its write of that time.
-    ///
-    /// These are the second dots of writes whose first dots that write had replaced. Without this, a burst of writes
-    /// at a stale coordinator would leave a sibling for each. If the write is replaced here, values stay: after a clock
-    /// has gone back, one of them may be from a client that has read it.
-    package mutating func removeRepeatedWrites(before write: Dot, _ timestamp: HybridTimestamp) {
-        let isLive: Bool = siblings.contains { $0.dot == write }
-        changePlain { plain in
-            plain.siblings.removeAll {
-                $0.dot.actor.node == write.actor.node && $0.timestamp < timestamp && (isLive || $0.timestamp == .zero)
-            }
-        }
-    }
-
     /// Returns whether `incoming` contains a dot of `actor` that is unknown to this copy, which is `actor`'s own. Then
     /// `actor` has forgotten dots that it issued (or `incoming` is forged), and must not issue any more (riak_kv#1094).
     public func needsFreshEpoch(for actor: ActorID, incoming: CausalContext) -> Bool {
         incoming.highestCounter(of: actor) > context.highestCounter(of: actor)
     }
-}
-
-extension Dot {
-    /// Returns whether the same actor has issued this dot after another.
-    package func isLater(than other: Dot) -> Bool { actor == other.actor && counter > other.counter }
 }

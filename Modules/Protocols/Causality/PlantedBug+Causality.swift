@@ -12,8 +12,6 @@ extension PlantedBug {
     /// The context that a write returns covers siblings that the client has not read (version vectors with one entry
     /// per server).
     package static var answerCoversTheUnseen: PlantedBug { PlantedBug() }
-    /// A replica reports a write to a coordinator, but not that node's later write which it has replaced.
-    package static var reportOmitsReplacedWrites: PlantedBug { PlantedBug() }
     /// Each node uses its own wall clock to decide whether a value has expired.
     package static var ownClockDecidesExpiry: PlantedBug { PlantedBug() }
     /// Each node uses its own wall clock to decide whether the bytes of an expired value can be removed.

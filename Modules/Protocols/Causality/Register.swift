@@ -46,6 +46,10 @@ extension Object {
     /// Whether an atomic operation has touched the key.
     package var hasRegister: Bool { if case .some = register { true } else { false } }
 
+    /// Whether the copy has a vote with a write. A chosen write is in every later vote, so if the merged copies of a
+    /// quorum have none, none is chosen. Promises and failed conditions therefore cost a key no availability.
+    package var hasAtomicWrite: Bool { hasRegister && vote.sibling != nil }
+
     /// The highest ballot that this copy has seen.
     package var promise: Ballot { register?.promise ?? .zero }
 

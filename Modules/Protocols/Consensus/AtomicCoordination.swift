@@ -46,7 +46,7 @@ package struct AtomicCoordination: Sendable {
 
     private enum Phase {
         case idle
-        case promising
+        case promising(horizon: UInt64)
         case preparing(Ballot, answers: Object, floor: HybridTimestamp)
         case prepared(Ballot, answers: Object, floor: HybridTimestamp)
         case proposing(Vote.Position)
@@ -84,10 +84,13 @@ package struct AtomicCoordination: Sendable {
     // MARK: - The beginning of a round
 
     /// Begins an attempt, and returns the step for the proposer's store. `attempt` is unique in this process.
+    ///
+    /// - Parameter quietTime: For how many milliseconds no tombstone can have been reaped. A write may be stamped so
+    ///   long before the present, if that is more than the ``horizon``.
     package mutating func prepare(
-        in round: Round, bootID: UInt64, attempt: UInt64, generation: ReapGeneration
+        in round: Round, bootID: UInt64, attempt: UInt64, generation: ReapGeneration, quietTime: UInt64 = 0
     ) -> RegisterStep {
-        (self.round, self.generation, phase) = (round, generation, .promising)
+        (self.round, self.generation, phase) = (round, generation, .promising(horizon: max(Self.horizon, quietTime)))
         return .promise(above: highest, bootID: bootID, attempt: attempt, generation: generation)
     }
 
@@ -127,8 +130,8 @@ package struct AtomicCoordination: Sendable {
     package mutating func performed(_ outcome: RegisterStep.Outcome, copy: Object) -> Step {
         highest = max(highest, copy.promise)
         switch (phase, outcome) {
-        case (.promising, .promised(let wall)):
-            let floor = HybridTimestamp(milliseconds: wall - min(wall, Self.horizon))
+        case (.promising(let horizon), .promised(let wall)):
+            let floor = HybridTimestamp(milliseconds: wall - min(wall, horizon))
             phase = .preparing(copy.promise, answers: copy, floor: floor)
             return .send(Object(promising: copy.promise), to: round?.peers ?? [])
         case (.proposing(let position), .proposed(.cast(let attempt))):

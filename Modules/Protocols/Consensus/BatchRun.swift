@@ -95,8 +95,13 @@ package struct BatchRun: Sendable {
     }
 
     /// A write sits directly behind the one that it was computed from, so that it hides no concurrent plain write.
+    /// Clients that get all siblings lose nothing by a later timestamp, which tells them when the value was written.
     private func timestamp(at wall: UInt64) -> HybridTimestamp {
         if PlantedBug.atomicWriteIsStampedAnew.isPlanted { return HybridTimestamp(milliseconds: wall, counter: .max) }
-        return basis.copy.siblings.reduce(floor) { max($0, $1.timestamp) }
+        let last: HybridTimestamp = basis.copy.siblings.reduce(.zero) { max($0, $1.timestamp) }
+        guard last != .zero, entries.areOfLastWrite, !PlantedBug.commandHidesPlainWrite.isPlanted else {
+            return max(floor, last)
+        }
+        return last
     }
 }

@@ -9,6 +9,8 @@ extension PlantedBug {
     package static var refusalIsNotVoted: PlantedBug { PlantedBug() }
     /// A batch runs again without looking for its earlier attempts.
     package static var retryRunsAgain: PlantedBug { PlantedBug() }
+    /// A command for the last write of a key gets a recent timestamp, and so hides what the other side of a cut wrote.
+    package static var commandHidesPlainWrite: PlantedBug { PlantedBug() }
     /// An atomic write gets the present time, and hides a concurrent plain write.
     package static var atomicWriteIsStampedAnew: PlantedBug { PlantedBug() }
     /// A proposer that skips the first round overlooks the plain writes of other coordinators.

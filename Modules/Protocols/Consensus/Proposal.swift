@@ -110,6 +110,11 @@ package struct Proposal: Sendable {
     }
 }
 
+extension [Proposal.Entry] {
+    /// Whether the clients of all operations get only the last write of a key, as those of the Redis port do.
+    package var areOfLastWrite: Bool { allSatisfy { $0.operation.siblings == .latest } }
+}
+
 /// What a proposer remembers of a vote that it has cast.
 package struct Attempt: Sendable {
     /// The responses to the first operations if the vote is chosen; `nil` for those that were too late.

@@ -8,9 +8,8 @@ import StateMachines
 /// | `returned` | It has run, and has something to return (``Returned``). It has written if there is a dot. |
 /// | `written` | It has written, and returns nothing or the object. |
 /// | `preconditionFailed` | It has written nothing, and was not asked for the old value. |
-/// | `found` | It is a read, and this is the key. |
+/// | `found` | It is a read, or has only read (``needsVote``), and this is the key. |
 /// | `absent` | It has written nothing, and the key has no value. |
-/// | `fellBack` | It has not run (``GivingWay``). |
 /// | another failure | It was not applied, or its outcome is unknown. |
 ///
 /// It is a class so that it takes one word in a request.
@@ -71,36 +70,26 @@ package final class AtomicOperation: Equatable, Sendable {
         case object
     }
 
-    /// When an operation gives way to a sloppy read of its key, after which its sender may go on with plain writes. It
-    /// never does if that read finds a vote.
-    package enum GivingWay: UInt8, Sendable {
-        case never
-        /// If a member lacks the capability, or if no majority answers within half of the timeout. With a condition,
-        /// it does so even if too few holders have answered the read. At a node whose W is above a
-        /// majority, this is ``withoutVote``.
-        case withoutMajority
-        /// Whenever the read finds no vote.
-        case withoutVote
-    }
-
     package let change: Change
     package let condition: Condition
     package let siblings: Siblings
     package let returned: Returned
-    package let givesWay: GivingWay
+    /// Whether it runs only if a sloppy read finds an atomic write. Otherwise that read answers it. Only a
+    /// ``CountedDelete`` in the node's own process asks for this, so it has no encoding.
+    package let needsVote: Bool
     /// A time at which a reader has found the value expired, in milliseconds since 1970, or 0. The proposer's clock
     /// may be behind it.
     package let readerTime: UInt64
 
     package init(
         _ change: Change, if condition: Condition = .always, siblings: Siblings = .latest,
-        returning returned: Returned = .result, givesWay: GivingWay = .never, readerTime: UInt64 = 0
+        returning returned: Returned = .result, needsVote: Bool = false, readerTime: UInt64 = 0
     ) {
         self.change = change
         self.condition = condition
         self.siblings = siblings
         self.returned = returned
-        self.givesWay = givesWay
+        self.needsVote = needsVote
         self.readerTime = readerTime
     }
 
@@ -109,18 +98,9 @@ package final class AtomicOperation: Equatable, Sendable {
         if case .program = change { true } else { false }
     }
 
-    /// The same operation, which never gives way.
-    package var insisting: AtomicOperation { givingWay(.never) }
-
-    func givingWay(_ rule: GivingWay) -> AtomicOperation {
-        guard rule != givesWay else { return self }
-        return AtomicOperation(
-            change, if: condition, siblings: siblings, returning: returned, givesWay: rule, readerTime: readerTime)
-    }
-
     package static func == (left: AtomicOperation, right: AtomicOperation) -> Bool {
         left.change == right.change && left.condition == right.condition && left.siblings == right.siblings
-            && left.returned == right.returned && left.givesWay == right.givesWay
+            && left.returned == right.returned && left.needsVote == right.needsVote
             && left.readerTime == right.readerTime
     }
 }

@@ -21,8 +21,8 @@ extension PlantedBug {
     /// While a partition has more holders than owners, reads and writes use the quorum sizes for the owners alone
     /// (riak_kv#1754).
     package static var formerHoldersAreNotCounted: PlantedBug { PlantedBug() }
-    /// A change of the expiry that has fallen back to a plain write repeats the old value over a later write.
-    package static var expiryUndoesLaterWrite: PlantedBug { PlantedBug() }
+    /// A write with a condition is a plain one, whose coordinator checks only what it can reach.
+    package static var conditionIsPlain: PlantedBug { PlantedBug() }
     /// A sloppy read returns a write that too few replicas have, although all of them answer.
     package static var sloppyReadIsNotWrittenBack: PlantedBug { PlantedBug() }
     /// A Redis `DEL` of a key that keeps changing ends with a tombstone beside the latest value.

@@ -63,8 +63,8 @@ public enum PutOutcome: Hashable, Sendable {
 ///   hints, but no fallbacks. They count only for such a last resort, which also begins after the fallback delay.
 public struct PutCoordination: Sendable {
     private var map: ReplicaMap
-    private let requirement: QuorumRequirement
-    private let isSloppy: Bool
+    private var requirement: QuorumRequirement
+    private var isSloppy: Bool
     /// The position of the coordinator itself; a fallback if no owner could be reached.
     private let own: Int
     /// The replicas of other sites, if the put has a local quorum. Set them before it begins.
@@ -80,8 +80,8 @@ public struct PutCoordination: Sendable {
     private var acknowledged: PositionSet = []
     private var durable: PositionSet = []
     private var failed: PositionSet = []
-    /// The replicas that have refused the write, because it is replaced there.
-    private var refused: PositionSet = []
+    /// The replicas that have stored the write, and know others that it has not seen.
+    private var reported: PositionSet = []
 
     /// The owners and holders that are replaced, with their fallbacks, at most one pair for each replica. The
     /// coordinator can be a fallback.
@@ -155,18 +155,22 @@ public struct PutCoordination: Sendable {
         return advance()
     }
 
-    /// Handles a replica that has stored a write without a context, and has reported dots that the write lacked.
-    ///
-    /// It does not say whether its copy is durable, and need not: if its answer counts, a second write follows, and the
-    /// answers to that one decide DW.
-    package mutating func acknowledgeBeforeSecondWrite(_ position: Int) -> PutStep {
-        acknowledge(position, isDurable: true)
+    /// Makes it a strict put of at least a majority. Call it before the object is sent.
+    package mutating func requireMajority() {
+        let majority: QuorumRequirement = .write(.quorum, primaries: nil, durable: nil, map: map)
+        requirement.holders = max(requirement.holders, majority.holders)
+        requirement.owners = max(requirement.owners, majority.owners)
+        requirement.replicas = max(requirement.replicas, majority.replicas)
+        isSloppy = false
     }
 
-    /// Handles a replica at which the write is replaced already. It does not count, but needs neither a fallback nor a
+    /// Whether a replica has reported that the write has not seen all of its copy.
+    package var isReported: Bool { !reported.isEmpty }
+
+    /// Handles such a report. The replica does not count, but has the write, and so needs neither a fallback nor a
     /// hint.
-    package mutating func refuse(_ position: Int) -> PutStep {
-        if outstanding.contains(position) { refused.insert(position) }
+    package mutating func report(_ position: Int) -> PutStep {
+        if outstanding.contains(position) { reported.insert(position) }
         return fail(position)
     }
 
@@ -219,7 +223,7 @@ public struct PutCoordination: Sendable {
     /// already has the object.
     private mutating func addFallback(for replica: Int) -> PositionSet {
         guard isSloppy, isPrepared, map.replicas.contains(replica), replica != own,
-            !(acknowledged | refused).contains(replica),
+            !(acknowledged | reported).contains(replica),
             !replacements.contains(where: { $0.replica == replica })
         else { return [] }
         if map.fallbacks.contains(own), !failed.contains(own), !replacements.contains(where: { $0.fallback == own }) {
@@ -307,8 +311,8 @@ public struct PutCoordination: Sendable {
     private func replicasToHint() -> PositionSet {
         if PlantedBug.missedWriteLeavesNoHint.isPlanted { return [] }
         guard isPrepared, map.owners.contains(own) else { return [] }
-        if PlantedBug.otherSitesGetNoHints.isPlanted { return map.replicas - represented - refused - PositionSet(own) }
-        return recipients - represented - refused - PositionSet(own)
+        if PlantedBug.otherSitesGetNoHints.isPlanted { return map.replicas - represented - reported - PositionSet(own) }
+        return recipients - represented - reported - PositionSet(own)
     }
 
     private func merge(_ first: PutStep, _ second: PutStep) -> PutStep {

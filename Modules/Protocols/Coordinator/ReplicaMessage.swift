@@ -26,8 +26,8 @@ public struct PlacementView: Hashable, Sendable {
     public var epoch: RingEpoch
     /// The fingerprint of the sender's view of this partition.
     public var fingerprint: UInt64
-    /// In ``StorePurpose/write(_:)``: whether the write has no context, so that the replica is to report the dots that
-    /// the write has not seen.
+    /// In ``StorePurpose/write(_:)``: whether the write has no context, so that the replica is to say if it knows
+    /// writes that this one has not seen.
     package var asksForUnseen = false
 
     /// Creates the view of one partition in one ring.

@@ -63,7 +63,8 @@ public struct PutRequest: Equatable, Sendable {
     public var content: Sibling.Content
     /// The writes that the client has seen: everything that W replicas have, or only those of a context.
     public var seeing: WriteContext
-    /// The condition at the coordinating owner under which the write is applied.
+    /// The condition under which the coordinator applies the write. Only that node checks it, so in a failure two
+    /// writes can both pass, and become siblings. The short forms `put` and `delete` check theirs atomically.
     public var precondition: Precondition
     /// The time at which the value expires.
     public var expiry: Expiry
@@ -71,8 +72,6 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
-    /// Whether the write replaces any value, and needs one, if its node can reach all replicas. It has no encoding.
-    package var dropsContextIfHealthy: Bool = false
 
     /// An atomic operation that passes through a program's hands. Only conversions look at it.
     var carried: AtomicOperation?

@@ -75,8 +75,6 @@ extension PlantedBug {
     package static var discardedPageReturns: PlantedBug { PlantedBug() }
     /// A store remembers too few bits of what it has discarded.
     package static var livePagePassesAsDiscarded: PlantedBug { PlantedBug() }
-    /// A replica reports a write that has replaced a put, whose second write then replaces that in turn.
-    package static var replacedWriteIsReported: PlantedBug { PlantedBug() }
-    /// A second write stores its value again, although a later write of the same coordinator has replaced the first.
-    package static var secondWriteRevivesValue: PlantedBug { PlantedBug() }
+    /// A write of a key that was just reaped does not read first, and is reported by owners that have the tombstone.
+    package static var reapedKeyIsWrittenUnread: PlantedBug { PlantedBug() }
 }

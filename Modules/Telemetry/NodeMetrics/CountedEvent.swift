@@ -13,7 +13,7 @@ package enum CountedEvent: Int, CaseIterable, Sendable {
     case invocationCollision, failedVisit
 
     // Atomic operations
-    case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown, atomicFallback
+    case atomicDone, atomicConditionFailed, atomicNotApplied, atomicUnknown
     case atomicAttempt, atomicConflict
 
     // Membership and gossip
@@ -39,7 +39,6 @@ extension CountedEvent {
             case .conditionFailed: .atomicConditionFailed
             case .notApplied: .atomicNotApplied
             case .unknown: .atomicUnknown
-            case .fallback: .atomicFallback
             }
     }
 }

@@ -60,7 +60,7 @@ extension MetricCatalogue {
             by: "outcome",
             [
                 ("done", .atomicDone), ("condition_failed", .atomicConditionFailed), ("not_applied", .atomicNotApplied),
-                ("unknown", .atomicUnknown), ("fallback", .atomicFallback),
+                ("unknown", .atomicUnknown),
             ]),
         .counter(
             "toystore_atomic_attempts_total", "Attempts of this node to get a batch of operations on one key chosen.",

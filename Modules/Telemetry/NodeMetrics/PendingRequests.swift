@@ -10,6 +10,8 @@ package struct PendingRequests {
         let operation: AnsweredRequest.Operation
         let interface: RequestInterface
         let isAtomic: Bool
+        /// Whether a read may answer it in place of an atomic operation.
+        let needsVote: Bool
         let began: Instant
     }
 
@@ -51,9 +53,10 @@ package struct PendingRequests {
     package mutating func note(
         _ request: KeyRequest, from caller: Caller, via interface: RequestInterface, at now: Instant
     ) {
-        let isAtomic: Bool = if case .atomic = request { true } else { false }
+        let atomic: AtomicOperation? = if case .atomic(let command) = request { command.operation } else { nil }
         entries[Key(caller: caller)] = Entry(
-            operation: .init(of: request), interface: interface, isAtomic: isAtomic, began: now)
+            operation: .init(of: request), interface: interface, isAtomic: atomic != nil,
+            needsVote: atomic?.needsVote ?? false, began: now)
     }
 
     /// Forgets a request that is answered now, and returns its observation. If a client uses an ID for several requests
@@ -63,7 +66,10 @@ package struct PendingRequests {
             var request = AnsweredRequest(
                 operation: entry.operation, via: entry.interface, outcome: .init(of: response),
                 nanoseconds: entry.began.nanoseconds(to: now), shard: shard)
-            request.atomicOutcome = entry.isAtomic ? AtomicOutcome(response) : nil
+            switch response {
+            case .found where entry.needsVote, .absent where entry.needsVote: break
+            default: request.atomicOutcome = entry.isAtomic ? AtomicOutcome(response) : nil
+            }
             return request
         }
     }

@@ -32,7 +32,7 @@ extension SpanOutcome {
 
     package init(of response: KeyResponse) {
         switch response {
-        case .found, .absent, .written, .returned, .fellBack, .failed: self.init(Response(response))
+        case .found, .absent, .written, .returned, .failed: self.init(Response(response))
         }
     }
 

@@ -14,7 +14,7 @@ enum SimulatedProgram {
 
     /// Returns a request for a program with the same effect, if there is one.
     static func request(like request: KeyRequest) -> KeyRequest? {
-        guard case .atomic(let command) = request, command.operation.givesWay == .never else { return nil }
+        guard case .atomic(let command) = request, !command.operation.needsVote else { return nil }
         let operation: AtomicOperation = command.operation
         let (kind, argument): (Kind, ByteBuffer)
         switch (operation.change, operation.condition, operation.returned) {

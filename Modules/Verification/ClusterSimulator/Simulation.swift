@@ -305,6 +305,7 @@ public final class Simulation {
                 { DamageDrill(seed: seed, usesCommand: seed % 2 == 1, tracer: tracer).run() }
             ),
             ("races", injector.options.kinds.isEmpty || isDrawn && seed % 3 == 1, { Races.drill(after: self.options) }),
+            ("a cut", isDrawn, { CutDrill(seed: seed).run() }),
             ("security", isDrawn, { SecurityDrill(seed: seed, tracer: tracer).run() }),
             ("sites", isDrawn, { SiteDrill(seed: seed, tracer: tracer).run() }),
             ("empty volumes", isDrawn, { EmptyVolumeDrill(seed: seed).run() }),

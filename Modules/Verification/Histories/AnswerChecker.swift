@@ -74,7 +74,9 @@ package struct AnswerChecker: Sendable {
                 guard let write = history.keys[key].write(of: bytes), type == "text/plain" else {
                     return Violation(.nothingInvented, "a read showed \(Story.text(of: bytes))", key: name)
                 }
-                if let violation = note(sibling.dot, of: write, key, in: &history) {
+                if let violation = checkRevival(of: write, operation, name)
+                    ?? note(sibling.dot, of: write, key, in: &history)
+                {
                     return violation
                 }
                 guard (sibling.expiry == 0) == (history.keys[key].writes[write].timeToLive == 0) else {
@@ -96,12 +98,21 @@ package struct AnswerChecker: Sendable {
                 }
             }
         }
+        if operation.seenReplaced != nil { history.keys[key].noteReplacedValues(in: object, shown: shown) }
         return checkConcurrent(shown, object, history.keys[key])
             ?? checkReaders(of: shown, object, history.keys[key])
             ?? checkCauses(shown, object, history.keys[key])
             ?? (operation.options.sloppy ? nil : checkRegular(object.context, operation, history))
             ?? checkSession(object.context, operation, history)
             ?? checkOverwritten(object, operation, history.keys[key])
+    }
+
+    /// Checks that no strict read had seen a value replaced before this one began, which shows it.
+    private func checkRevival(of write: Int, _ operation: Operation, _ name: String) -> Violation? {
+        guard isRegular, keepsSessions, operation.seenReplaced?.contains(write) == true else { return nil }
+        return Violation(
+            .replacedStaysGone, "a read shows write \(write), which an earlier one had seen replaced", key: name,
+            writes: [write])
     }
 
     /// Checks that the object has no sibling that a write without a context has to have replaced.
@@ -137,7 +148,7 @@ package struct AnswerChecker: Sendable {
         )
     }
 
-    /// Checks that each dot belongs to one write, and each write has one dot, or two if it is blind.
+    /// Checks that each dot belongs to one write, and each write has one dot.
     private func note(_ dot: Dot, of write: Int, _ key: Int, in history: inout History) -> Violation? {
         let name = history.keys[key].name
         let known = history.keys[key].writes[write]
@@ -146,27 +157,22 @@ package struct AnswerChecker: Sendable {
                 .refusedIsNotWritten, "write \(write) was refused as not applied, and is there as \(dot)", key: name,
                 writes: [write])
         }
-        if let other = known.dot, other != dot, !known.isBlind || known.otherDot ?? dot != dot {
+        if let other = known.dot, other != dot {
             return Violation(.dotsUnique, "write \(write) is both \(other) and \(dot)", key: name, writes: [write])
         }
         if let other = history.keys[key].writeOfDot[dot], other != write {
             return Violation(
                 .dotsUnique, "\(dot) is both write \(other) and write \(write)", key: name, writes: [other, write])
         }
-        if known.dot ?? dot == dot {
-            history.keys[key].writes[write].dot = dot
-        } else {
-            history.keys[key].writes[write].otherDot = dot
-        }
+        history.keys[key].writes[write].dot = dot
         history.keys[key].writeOfDot[dot] = write
         return nil
     }
 
     /// Checks that no sibling had seen another, and that none was replaced by a write that the object knows.
-    private func checkConcurrent(_ all: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
-        let shown = all.filter { !key.writes[$0].isRepeated }
+    private func checkConcurrent(_ shown: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
         for first in shown {
-            for second in all where key.writes[second].past.contains(first) {
+            for second in shown where key.writes[second].past.contains(first) {
                 return Violation(
                     .siblingsConcurrent, "write \(second) had seen write \(first), and both are siblings",
                     key: key.name, writes: [first, second])

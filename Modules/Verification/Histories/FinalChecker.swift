@@ -56,7 +56,7 @@ package struct FinalChecker: Sendable {
                     invariant, "element \(number) was added and acknowledged, and is in no sibling", key: key.name,
                     writes: [number])
             }
-            for one in write.past.intersection(shown).elements where !key.writes[one].isRepeated {
+            for one in write.past.intersection(shown).elements {
                 return Violation(
                     .overwrittenStaysGone,
                     "write \(number) was acknowledged and had replaced write \(one), which is there", key: key.name,

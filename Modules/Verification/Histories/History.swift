@@ -44,6 +44,8 @@ package struct Operation: Sendable {
     var settled: CausalContext?
     /// For a strict read of a majority: the writes that it must not show (``KeyHistory/overwritten``).
     var overwritten: CausalContext?
+    /// For a strict read of a majority: the values that earlier ones have seen replaced (``KeyHistory/seenReplaced``).
+    var seenReplaced: WriteSet?
     /// For a strict read of a majority: what its client's session must find.
     var session: Session?
     package var failure: RequestFailure?
@@ -76,8 +78,6 @@ package struct Write: Sendable {
     package var outcome = Outcome.pending
     /// The dot of its response, or else the first that a read has shown.
     package var dot: Dot?
-    /// Another dot under which it was seen. A blind write is made a second time if its coordinator was stale.
-    var otherDot: Dot?
     /// Whether it was written to a quorum of owners and holders, without fallbacks.
     package var isStrict = false
     /// The time to live of its value in milliseconds; 0 if it does not expire.
@@ -95,19 +95,14 @@ package struct Write: Sendable {
     /// For session clients: the session in which it was written, by session key.
     var session: [Session] = []
 
-    /// Whether it was seen under two dots. Then a write that has seen one of them need not have replaced the other.
-    var isRepeated: Bool { otherDot != nil }
-
     /// Returns whether its client had read a write, so that this write must not lose to it. Without a context, that
     /// takes majorities, which a *loss* ends (``AnswerChecker/isRegular``).
     func isAfter(_ write: Int, isRegular: Bool) -> Bool {
         past.contains(write) || isRegular && outcome == .done && follows.contains(write)
     }
 
-    /// Returns whether a context has one of its dots, or may have it because none is known.
-    func mayBe(in context: CausalContext) -> Bool {
-        (dot.map(context.contains) ?? true) || (otherDot.map(context.contains) ?? false)
-    }
+    /// Returns whether a context has its dot, or may have it because that is not known.
+    func mayBe(in context: CausalContext) -> Bool { dot.map(context.contains) ?? true }
 }
 
 /// How clients use a key.
@@ -146,6 +141,8 @@ package struct KeyHistory: Sendable {
     private var settled: [CausalContext] = []
     /// The writes that acknowledged writes without a context have to have replaced (``Write/replaces``).
     var overwritten = CausalContext()
+    /// The writes that a strict read of a majority has known, and has not shown.
+    var seenReplaced: WriteSet = WriteSet()
     /// The writes that the cluster was allowed to forget, such as those that a reaped tombstone knew. Every copy counts
     /// as knowing them.
     package private(set) var forgotten = CausalContext()
@@ -167,6 +164,13 @@ package struct KeyHistory: Sendable {
     package mutating func forget(_ object: Object) {
         forgotten.merge(object.context)
         for sibling in object.siblings { forgottenSiblings.insert(sibling.dot) }
+    }
+
+    /// Adds the values to ``seenReplaced`` that the result of a read knows, and does not show.
+    mutating func noteReplacedValues(in object: Object, shown: [Int]) {
+        for number in writes.indices where !seenReplaced.contains(number) && !shown.contains(number) {
+            if let dot = writes[number].dot, object.context.contains(dot) { seenReplaced.insert(number) }
+        }
     }
 
     /// Returns the writes that a copy with this context counts as knowing.

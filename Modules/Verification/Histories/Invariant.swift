@@ -23,19 +23,26 @@ public struct Invariant: Hashable, Sendable, CustomStringConvertible {
         .causesAreKnown, .preconditionsHold, .bounded, .valuesEndInTime, .readsRegular, .monotonicReads,
         .readYourWrites, .writesFollowReads, .monotonicWrites, .plainWritesReplace, .linearizable,
         .acknowledgedIsPresent, .survivesLoss, .atomicsAreLinearizable, .orderIsDecided, .atomicDotsUnique,
-        .healthyCallsSucceed, .readersWritesLast, .healthyKeysAreRegisters,
+        .healthyCallsSucceed, .readersWritesLast, .healthyKeysAreRegisters, .replacedStaysGone, .conditionsPassOnce,
+        .commandsHaveAnOrder,
     ]
 }
 
 extension Invariant {
     package static let nothingInvented = Invariant("nothingInvented", "reads show only values that a client wrote")
     package static let dotsUnique = Invariant(
-        "dotsUnique", "no dot is issued twice, and a write has one dot, or at most two if it has no context")
+        "dotsUnique", "no dot is issued twice, and a write has one dot")
     package static let refusedIsNotWritten = Invariant(
         "refusedIsNotWritten", "a write that was reported as not applied is never seen")
     package static let siblingsConcurrent = Invariant("siblingsConcurrent", "no sibling had seen another")
     package static let overwrittenStaysGone = Invariant(
         "overwrittenStaysGone", "nothing that was deleted or overwritten comes back")
+    package static let replacedStaysGone: Invariant = Invariant(
+        "replacedStaysGone", "once a strict read has seen a value replaced or deleted, no later one shows it")
+    package static let conditionsPassOnce: Invariant = Invariant(
+        "conditionsPassOnce", "of the writes with one condition and default settings, at most one is acknowledged")
+    package static let commandsHaveAnOrder: Invariant = Invariant(
+        "commandsHaveAnOrder", "what Redis clients read after a cut is the result of some order of their commands")
     package static let readersWritesLast: Invariant = Invariant(
         "readersWritesLast", "a write never replaces one whose client had read it")
     package static let healthyKeysAreRegisters: Invariant = Invariant(

@@ -31,6 +31,7 @@ extension Workload {
         options.timeout = self.options.timeout
         let number = begin(.read, auditor, key, node, options, cluster)
         history.operations[number].overwritten = history.keys[key].overwritten
+        history.operations[number].seenReplaced = history.keys[key].seenReplaced
         cluster.submit(.get(GetRequest(key: history.keys[key].key, options: options)), operation: number, to: node)
     }
 
@@ -45,6 +46,7 @@ extension Workload {
             let known = clients[client].knowledge[key]
             history.operations[number].session = sessionClients.contains(client) ? known.session : known.strictSession
             history.operations[number].overwritten = history.keys[key].overwritten
+            history.operations[number].seenReplaced = history.keys[key].seenReplaced
         }
         history.operations[number].settled = history.keys[key].settled(
             meeting: (options.read ?? .quorum).resolved(owners: replicas), of: replicas)
@@ -111,7 +113,7 @@ extension Workload {
             history.keys[key].writes[number].follows = clients[client].knowledge[key].strictlyRead
         }
         if isDelete, isBlind, drawRedisForm(for: client) {
-            let deletion: AtomicOrPlain = AtomicOrPlain(AtomicCommand(Self.del, on: history.keys[key].key))
+            let deletion: CountedDelete = CountedDelete(of: history.keys[key].key)
             (clients[client].deletion, history.keys[key].writes[number].precondition) = (deletion, .present)
             return cluster.submit(deletion.first, operation: operation, to: node)
         }

@@ -96,12 +96,8 @@ extension Workload {
 
     private mutating func written(_ number: Int, _ dot: Dot, _ operation: Operation) {
         let (client, key) = (operation.client, operation.key)
-        if let seen = history.keys[key].writes[number].dot, history.keys[key].writes[number].isBlind,
-            seen != dot, [nil, dot].contains(history.keys[key].writes[number].otherDot)
-        {
-            history.keys[key].writes[number].otherDot = seen
-        }
-        history.keys[key].writes[number].dot = dot
+        // If a read has shown another dot, `AnswerChecker` has to find that.
+        if history.keys[key].writes[number].dot == nil { history.keys[key].writes[number].dot = dot }
         let write = history.keys[key].writes[number]
         if let replaced = write.replaces { history.keys[key].overwritten.merge(replaced) }
         if !operation.options.sloppy {

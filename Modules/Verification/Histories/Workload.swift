@@ -52,7 +52,7 @@ package struct Workload {
         /// For session clients: the node that it asked last.
         var node: Int?
         /// For racers: the Redis `DEL` that it waits for.
-        var deletion: AtomicOrPlain?
+        var deletion: CountedDelete?
     }
 
     package let options: WorkloadOptions

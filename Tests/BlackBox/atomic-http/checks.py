@@ -123,9 +123,11 @@ def without_a_majority_only_plain_writes_go_on():
         assert time.monotonic() < deadline, "the node does not miss the others"
         time.sleep(0.1)
 
-    answers = [key("PUT", name, query, ABSENT, "1", left) for name, query in [(usual, ""), (plain, "atomic=false")] * 2]
-    assert [answer[:2] for answer in answers] == [(204, "false")] * 2 + [(412, "false")] * 2, answers
+    answers = [key("PUT", plain, "atomic=false", ABSENT, "1", left) for _ in range(2)]
+    assert [answer[:2] for answer in answers] == [(204, "false"), (412, "false")], answers
     for refused in (
+        key("PUT", usual, "", ABSENT, "1", left),
+        key("PUT", "voted", "", None, "2", left),
         key("PUT", insisting, "atomic=true", ABSENT, "1", left),
         key("POST", insisting, "increment=1", at=left),
         key("PUT", "voted", "", voted.matching, "2", left),

@@ -131,18 +131,6 @@ def a_merge_has_the_type_and_the_last_expiry_of_the_siblings(browser):
     assert stored(b"set") == [(b"[1,2]", "application/json", last)]
 
 
-def the_editor_says_if_a_write_was_not_atomic(browser):
-    page, _ = open_page(browser, URL)
-
-    def without_atomic(route):
-        route.continue_(post_data=route.request.post_data.replace('"op":"put"', '"op":"put","atomic":false'))
-
-    page.route("**/v1/kv:batch", without_atomic)
-    look_up(page, "plain")
-    write(page)
-    expect(page.locator("#write-outcome")).to_contain_text("Written. This was not atomic")
-
-
 def only_an_allowed_page_increments(browser):
     page = browser.new_page()
     url = f"{URL}v1/kv/visits?increment=1"
@@ -225,7 +213,6 @@ with chromium() as chrome:
         what_was_not_edited_is_written_back_byte_for_byte,
         an_edit_keeps_the_ends_of_lines,
         a_merge_has_the_type_and_the_last_expiry_of_the_siblings,
-        the_editor_says_if_a_write_was_not_atomic,
         only_an_allowed_page_increments,
         each_key_has_a_link,
         behind_a_default_proxy_the_page_and_the_log_name_the_remedy,

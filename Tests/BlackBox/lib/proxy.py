@@ -3,8 +3,9 @@
 A node listens on 127.0.1.N and advertises 127.0.2.N, with the same port. A connection's source is found by its
 process.
 
-With --west, the nodes are at two sites, and the port --control takes one of these lines in each connection. It answers
-with the bytes that have crossed the link between the sites, without the headers of TCP and UDP.
+With --west or --between, there is a link that can be cut. With --west, it joins two sites. The port
+--control takes one of these lines in each connection. It answers with the bytes that have crossed the link, without the
+headers of TCP and UDP.
 
     cut     nothing crosses the link, and no node is told
     stall   only datagrams cross it, so gossip finds all members alive
@@ -43,6 +44,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--later", type=read_delay, action="append", default=[], help="a longer delay, from SIGUSR1 on")
     parser.add_argument("--pids", type=Path, required=True, help="a folder with nN.pid for each node, once that runs")
     parser.add_argument("--west", type=int, action="append", default=[], metavar="NODE", help="the others are east")
+    parser.add_argument("--between", type=int, nargs=2, metavar="NODE", help="only these two use the link")
     parser.add_argument("--round-trip", type=float, default=80, metavar="MILLISECONDS", help="between the sites")
     parser.add_argument("--control", type=int, metavar="PORT", help="at 127.0.2.1")
     return parser.parse_args()
@@ -134,6 +136,8 @@ class Proxy:
         return self.delays.get((source, destination), 0)
 
     def link(self, source: int, destination: int) -> Link:
+        if self.options.between:
+            return self.between_sites if {source, destination} == set(self.options.between) else self.elsewhere
         is_between = source and destination and (source in self.options.west) != (destination in self.options.west)
         return self.between_sites if is_between else self.elsewhere
 

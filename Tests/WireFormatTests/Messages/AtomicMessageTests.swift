@@ -26,8 +26,7 @@ import WireFormat
             (AtomicOperation(.expire(.at(milliseconds: 9))), "00 00 03 01 0000000000000009"),
             (AtomicOperation(.expire(.after(milliseconds: 9))), "00 00 03 02 0000000000000009"),
             (AtomicOperation(.increment(-1), siblings: .all), "01 00 04 00 ffffffffffffffff"),
-            (AtomicOperation(.append(Self.value), returning: .object, givesWay: .withoutVote), "14 00 05 0176"),
-            (AtomicOperation(.append(Self.value), givesWay: .withoutMajority), "08 00 05 0176"),
+            (AtomicOperation(.append(Self.value), returning: .object), "04 00 05 0176"),
             (AtomicOperation(.program(Self.value)), "00 00 08 0176"),
             (AtomicOperation(.none, readerTime: 9), "20 0000000000000009 00 00"),
             (AtomicOperation(.delete, if: .expires(within: 1...2)), "00 05 0000000000000001 0000000000000002 02"),
@@ -36,6 +35,13 @@ import WireFormat
         for (operation, golden) in operations {
             try expect(KeyRequest.atomic(AtomicCommand(operation, on: Self.key)), "02 00 016b 80", golden)
         }
+    }
+
+    @Test func `an operation that release 0.8 would let fall back is read as one that does not`() throws {
+        let request = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete), on: Self.key))
+        var bytes = encoded(request.encode)
+        bytes.setInteger(UInt8(8), at: bytes.writerIndex - 3)
+        #expect(try KeyRequest(decoding: &bytes) == request)
     }
 
     @Test func `a program can relay an operation through the public types`() throws {

@@ -59,8 +59,7 @@ import WireFormat
         (AtomicOperation(.delete, returning: .oldValue), .absent),
         (AtomicOperation(.delete, returning: .object), .written(dot: dot, object: object)),
         (AtomicOperation(.none), .found(object)),
-        (AtomicOperation(.delete, givesWay: .withoutVote), .fellBack(object)),
-        (AtomicOperation(.delete, givesWay: .withoutMajority), .fellBack(Object())),
+        (CountedDelete.operation, .found(object)),
     ])
     func `the response to an atomic operation comes back`(operation: AtomicOperation, response: KeyResponse) throws {
         var bytes = sent(response)
@@ -69,10 +68,10 @@ import WireFormat
 
     @Test(arguments: [
         (PeerResponse.copy(object), PeerResponse.Question.read), (.nonVotingCopy(object), .read),
-        (.nonVotingCopy(nil), .read), (.storedButUnseen(object), .write), (.coordinated(.absent, at: nil), .forward),
+        (.nonVotingCopy(nil), .read), (.storedButUnseen, .write), (.coordinated(.absent, at: nil), .forward),
         (.tooLate(NodeTime(bootID: 1, instant: .zero)), .forward),
         (.farewell(NodeTime(bootID: 1, instant: .zero)), .none),
-        (.replaced, .write), (.busy, .write), (.lacksRoom, .write),
+        (.busy, .write), (.lacksRoom, .write),
         (.coordinated(.failed(.full("no", outcome: .notApplied)), at: nil), .forward),
     ])
     func `a peer's response is read by its question`(response: PeerResponse, question: PeerResponse.Question) throws {

@@ -23,18 +23,20 @@ public struct ToystorePersistDriver<Store: KeyValueStore>: PersistDriver {
 
     /// Stores a value if the key has none, and otherwise throws `PersistError.duplicate`.
     ///
-    /// **This is not atomic, so do not use it as a lock or for unique names.** Of concurrent calls, normally one
-    /// succeeds, because the same owner checks them all. During a failure, they may reach different owners. Then each
-    /// can succeed, and the last write wins.
+    /// It is atomic: of concurrent calls, at most one succeeds. So it needs a majority of the key's owners.
     public func create(key: String, value: some Codable & Sendable, expires: Duration?) async throws {
-        // The owner checks only its own copy, which may have missed an earlier write. A quorum has not.
         let stored = try await read(key)
         guard stored.latest == nil else { throw PersistError.duplicate }
-        // A value that a later delete hides would fail the check, although `get` does not return it.
-        let precondition: Precondition = stored.values.isEmpty ? .absent : .none
-        do {
-            try await write(value, for: key, expiry: expires.map(Expiry.init) ?? .never, precondition: precondition)
-        } catch ClientFailure.failed(.preconditionFailed) {
+        // A value that a later delete hides would fail `absent`, although `get` does not return it.
+        let condition: AtomicCondition = stored.values.isEmpty ? .absent : .unchanged(since: stored.context)
+        let json = ByteBuffer(bytes: try JSONEncoder().encode(value))
+        do throws(AtomicFailure) {
+            try await store.put(
+                json, for: ByteBuffer(string: prefix + key), if: condition, contentType: "application/json",
+                timeToLive: expires.map { max($0, .milliseconds(1)) },
+                timeout: options.timeout.map(Duration.nanoseconds))
+        } catch {
+            guard error.outcome == .conditionFailed else { throw error.cause }
             throw PersistError.duplicate
         }
     }
@@ -77,13 +79,13 @@ public struct ToystorePersistDriver<Store: KeyValueStore>: PersistDriver {
     }
 
     private func write(
-        _ value: some Encodable, for key: String, expiry: Expiry, precondition: Precondition = .none
+        _ value: some Encodable, for key: String, expiry: Expiry
     ) async throws {
         let json = ByteBuffer(bytes: try JSONEncoder().encode(value))
         _ = try await store.perform(
             PutRequest(
                 key: ByteBuffer(string: prefix + key), content: .value(json, contentType: "application/json"),
-                precondition: precondition, expiry: expiry, options: options))
+                expiry: expiry, options: options))
     }
 }
 

@@ -15,7 +15,6 @@ import { Follower } from "./live.js";
 const previewLength = 10_000;
 const conflict = "Nothing was written: the key has changed since it was read. " +
   "What it has now is shown above, and your edits are kept.";
-const notAtomic = "This was not atomic, so a write of another client at the same time may appear as a sibling.";
 const lookup = byId("lookup").elements;
 const fields = byId("editor").elements;
 const follower = new Follower(byId("key-live"));
@@ -148,7 +147,7 @@ function write(success, seen, operation) {
   attempt(byId("write-outcome"), async () => {
     // The operator's own write must not look like that of another client.
     if (key === wanted) follower.stop();
-    const { atomic } = await operation(key, api.unchangedSince(seen)).catch(async (error) => {
+    await operation(key, api.unchangedSince(seen)).catch(async (error) => {
       if (error.problem?.status !== 412) {
         follow();
         throw error;
@@ -157,7 +156,7 @@ function write(success, seen, operation) {
       throw new Error(conflict);
     });
     await lookUp(key, editor.offer);
-    return atomic === false ? `${success} ${notAtomic}` : success;
+    return success;
   });
 }
 

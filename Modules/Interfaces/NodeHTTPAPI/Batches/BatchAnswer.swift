@@ -32,7 +32,7 @@ struct BatchAnswer {
     init(_ response: KeyResponse, key: ByteBuffer, as resolution: Resolution, at time: UInt64?, now: UInt64) {
         switch response {
         case .found(let object): self.init(object, key: key, as: resolution, at: time ?? now, now: now)
-        case .absent, .written, .returned, .fellBack: self = .noValue
+        case .absent, .written, .returned: self = .noValue
         case .failed(let failure): self.init(Problem(failure, isWrite: false))
         }
     }

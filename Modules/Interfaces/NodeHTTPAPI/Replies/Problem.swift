@@ -165,8 +165,6 @@ extension Problem {
             quorum = (required, replicas)
             limit = replicas
             self.parameter = "\(parameter)"
-        case .contended:
-            self.init(.serviceUnavailable, "busy", detail)
         case .busy(let milliseconds):
             self.init(.serviceUnavailable, "busy", detail)
             retryAfterMilliseconds = milliseconds

@@ -207,6 +207,11 @@ enum ParsedRequest {
         if head.method == .POST, parameters.increment == nil {
             throw .postWithoutIncrement
         }
+        // RFC 9110, 13.1.4: with If-Match, it is to be ignored.
+        if head.ifUnmodifiedSince != nil, head.ifMatch == nil {
+            throw .invalid(
+                "If-Unmodified-Since", "a date cannot tell writes apart: send the ETag of a read in If-Match")
+        }
         let type = head.method == .PUT ? try contentType(of: head) : ""
         let fields = KeyWrite.Fields(
             ifMatch: head.ifMatch, ifNoneMatch: head.ifNoneMatch, context: head.context,

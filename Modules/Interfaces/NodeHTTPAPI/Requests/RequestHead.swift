@@ -18,6 +18,7 @@ struct RequestHead {
     private(set) var context: String?
     private(set) var ifMatch: String?
     private(set) var ifNoneMatch: String?
+    private(set) var ifUnmodifiedSince: String?
     private(set) var lastEventID: String?
     private(set) var origin: String?
     private(set) var requestedMethod: String?
@@ -61,6 +62,7 @@ struct RequestHead {
         case 14: if line.hasName("sec-fetch-mode") { isFromBrowser = true }
         case 16: line.read("content-encoding", into: &contentEncoding)
         case 18: line.read("x-toystore-context", into: &context)
+        case 19: line.read("if-unmodified-since", into: &ifUnmodifiedSince)
         case 29: line.read("access-control-request-method", into: &requestedMethod)
         case 38: line.read("access-control-request-private-network", into: &requestedPrivateNetwork)
         default: break

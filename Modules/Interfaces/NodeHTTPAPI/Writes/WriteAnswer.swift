@@ -29,7 +29,7 @@ extension WriteAnswer.Content {
         case .written(_, let object?) where put.returnsObject: self = .object(object)
         case .written(let dot, _): self = .written(context: ContextToken(following: dot, of: put).text)
         case .found(let object): self = .object(object)
-        case .absent, .returned, .fellBack: self = .object(Object())
+        case .absent, .returned: self = .object(Object())
         case .failed(let failure): self = .problem(Problem(failure, of: put))
         }
     }

@@ -7,19 +7,21 @@ import StateMachines
 
 /// The requests of a write that has a condition, names `atomic` or is an increment, and the answer to it.
 ///
-/// ``AtomicOrPlain`` decides on the write. If an atomic delete has written nothing, a strict read follows, to tell a
-/// missing value from a failed condition.
+/// If an atomic delete has written nothing, a strict read follows, to tell a missing value from a failed condition.
 struct WriteSteps {
     enum Step {
         case send(KeyRequest)
         case answer(WriteAnswer)
     }
 
+    private enum Stage {
+        case plain, atomic, read
+    }
+
     private let write: KeyWrite
     /// `nil` if the service has no atomic operations.
     private let terms: WriteTerms?
-    /// `nil` before the first step, and during the read.
-    private var policy: AtomicOrPlain?
+    private var stage: Stage = .plain
 
     init(write: KeyWrite, terms: WriteTerms?) {
         (self.write, self.terms) = (write, terms)
@@ -31,35 +33,35 @@ struct WriteSteps {
     mutating func begin() -> Step {
         if let problem = flawOfIncrement { return .answer(WriteAnswer(content: .problem(problem.notApplied()))) }
         do {
-            let policy: AtomicOrPlain = try AtomicOrPlain(
-                put, as: operation, isAtomic: write.increment == nil ? write.atomic : true, under: terms)
-            self.policy = policy
-            return .send(policy.first)
+            guard try put.isAtomic(wanted: write.increment == nil ? write.atomic : true, owners: terms?.owners) else {
+                return .send(.put(put))
+            }
+            stage = .atomic
+            return .send(.atomic(AtomicCommand(operation, on: put.key, timeout: put.options.timeout)))
         } catch {
-            return .answer(WriteAnswer(content: .problem(Problem(error).notApplied())))
+            let problem: Problem = Problem(error, mayBePlain: write.atomic == nil && write.increment == nil)
+            return .answer(WriteAnswer(content: .problem(problem.notApplied())))
         }
     }
 
     /// Returns the step that follows a response, `elapsed` nanoseconds after the first one.
     mutating func step(after response: KeyResponse, elapsed: Int64) -> Step {
-        let timeout: Int64? = (put.options.timeout ?? terms?.timeout).map { max($0 - elapsed, 1_000_000) }
-        switch policy?.receive(response, timeout: timeout, now: { 0 }) {
-        case nil:
+        switch response {
+        case _ where stage == .read:
             return afterRead(response)
-        case .send(let request):
-            return .send(request)
-        case .done(let response) where policy?.isAtomic == false:
+        case _ where stage == .plain:
             return .answer(WriteAnswer(content: .init(response, to: put), isAtomic: false))
-        case .done(.written(_, let object)):
+        case .written(_, let object):
             return answer(success(leaving: object ?? Object()))
-        case .done(.failed(.preconditionFailed)) where put.content == .tombstone && put.precondition != .present:
+        case .failed(.preconditionFailed) where put.content == .tombstone && put.precondition != .present:
             guard put.precondition != .none else { return answer(.written(context: nil)) }
-            policy = nil
+            stage = .read
+            let timeout: Int64? = (put.options.timeout ?? terms?.timeout).map { max($0 - elapsed, 1_000_000) }
             let options = RequestOptions(read: .quorum, sloppy: false, timeout: timeout)
             return .send(.get(GetRequest(key: put.key, options: options)))
-        case .done(.failed(let failure)):
+        case .failed(let failure):
             return answer(failure)
-        case .done:
+        case .found, .absent, .returned:
             return answer(.storage("unexpected response to an atomic operation", outcome: .unknown))
         }
     }
@@ -77,14 +79,8 @@ struct WriteSteps {
             case (nil, .value(let bytes, let contentType)): .set(bytes, contentType: contentType, put.expiry)
             case (nil, .tombstone): .delete
             }
-        let condition: AtomicOperation.Condition =
-            switch put.precondition {
-            case .none: .always
-            case .absent: .absent
-            case .present: .present
-            case .unchanged(let context): .unchanged(since: context)
-            }
-        return AtomicOperation(change, if: condition, siblings: .all, returning: .object)
+        return AtomicOperation(
+            change, if: AtomicOperation.Condition(put.precondition), siblings: .all, returning: .object)
     }
 
     // MARK: - The answer to an atomic operation
@@ -104,7 +100,7 @@ struct WriteSteps {
         var object = Object()
         switch response {
         case .found(let found): object = found
-        case .absent, .written, .returned, .fellBack: break
+        case .absent, .written, .returned: break
         case .failed(let failure): return answer(failure)
         }
         // The delete has replaced expired values by a tombstone, so the time does not matter.
@@ -134,18 +130,22 @@ struct WriteSteps {
 }
 
 extension Problem {
-    fileprivate init(_ obstacle: AtomicOrPlain.Obstacle) {
+    /// Creates the refusal of a write that cannot be atomic. `mayBePlain` says that it has only a condition.
+    fileprivate init(_ obstacle: AtomicObstacle, mayBePlain: Bool) {
+        let other: String = mayBePlain ? ". With atomic=false, only one owner checks the condition" : ""
         self =
             switch obstacle {
-            case .noAtomicOperations: .invalid("atomic", "the service behind this port has no atomic operations")
+            case .noAtomicOperations:
+                .invalid("atomic", "the service behind this port has no atomic operations\(other)")
             case .quorum(let parameter, let majority, let owners):
                 .invalid(
                     "\(parameter)",
                     "an atomic write is acknowledged by a majority, here \(majority) of \(owners) owners: "
-                        + "leave out this parameter")
+                        + "leave out this parameter\(other)")
             case .context:
                 .invalid(
-                    "context", "an atomic write replaces all values: leave out the context, or send it in If-Match")
+                    "context",
+                    "an atomic write replaces all values: leave out the context, or send it in If-Match\(other)")
             }
     }
 }

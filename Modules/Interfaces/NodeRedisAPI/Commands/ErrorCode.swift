@@ -21,7 +21,7 @@ enum ErrorCode: String {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: .uncertain
-            case .busy, .contended: .tryAgain
+            case .busy: .tryAgain
             case .unavailable, .timeout, .timeIsDisputed: .clusterDown
             default: .refused
             }

@@ -189,7 +189,7 @@ extension RedisConnection {
     private func hasRoom(for response: KeyResponse) -> Bool {
         guard !api.connections.unreadAnswers.haveRoom else { return true }
         return switch response {
-        case .found(let object), .fellBack(let object):
+        case .found(let object):
             object.siblings.allSatisfy { ($0.value?.readableBytes ?? 0) <= ReplyBudget.smallValueBytes }
         default:
             response.readByteCount <= ReplyBudget.smallValueBytes

@@ -21,7 +21,8 @@ struct KeyOperation {
     private enum Stage {
         case read(Reading)
         case write
-        indirect case update(Update, AtomicOrPlain)
+        /// The second value is there for a `DEL` that may be a plain write.
+        indirect case update(Update, CountedDelete?)
         case program(Origin)
     }
 
@@ -55,8 +56,8 @@ struct KeyOperation {
     }
 
     init(applying update: Update, to key: ByteBuffer) {
-        let write: AtomicOrPlain = AtomicOrPlain(AtomicCommand(update.operation, on: key))
-        (request, stage, kind) = (write.first, .update(update, write), update.kind)
+        request = .atomic(AtomicCommand(update.operation, on: key))
+        (stage, kind) = (.update(update, update.operation.needsVote ? CountedDelete(of: key) : nil), update.kind)
     }
 
     init(
@@ -103,9 +104,9 @@ struct KeyOperation {
     ///   - now: Returns the current time.
     mutating func receive(_ response: KeyResponse, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
         var response: KeyResponse = response
-        if case .update(let update, var write) = stage {
-            let step: AtomicOrPlain.Step = write.receive(response, now: now)
-            stage = .update(update, write)
+        if case .update(let update, var delete?) = stage {
+            let step: CountedDelete.Step = delete.receive(response, now: now)
+            stage = .update(update, delete)
             switch step {
             case .send(let next):
                 request = next
@@ -147,7 +148,7 @@ struct KeyOperation {
             endsConnection = failure.outcome == .unknown
             let error = Reply(ofAtomicOperation: failure)
             return error.invitesRetry ? .error("LOADING not applied: \(failure)") : error
-        case (.update(_, let write), _) where write.isAtomic:
+        case (.update(_, let delete), _) where delete?.isAtomic ?? true:
             return Reply(ofAtomicOperation: failure)
         case (.program, _):
             return Reply(ofAtomicOperation: failure)

@@ -8,8 +8,8 @@ import RedisCommands
 /// As a rule, a read runs on the result of a get, and a write is a program. A ``Shortcut`` is an exception. All keys
 /// are checked first, so a command with an invalid one writes nothing.
 struct KeyRouter {
-    /// The commands that have several keys, that are plain writes, or that become plain writes without a majority.
-    /// `GET` is here for its speed.
+    /// The commands that have several keys, that are plain writes, or that are common enough to do without a
+    /// program.
     enum Shortcut: String {
         case get, mget, exists, touch
         case set, setex, psetex, mset
@@ -33,7 +33,7 @@ struct KeyRouter {
 
     /// What `DEL` does with a key. Usually the node answers this atomic delete like a get, and the ``KeyOperation``
     /// then puts a tombstone. It stays atomic only if the key has had an atomic write, or the node is strict.
-    var deletion: Update { Update(.delete, returning: .integer, givesWay: isStrict ? .never : .withoutVote) }
+    var deletion: Update { Update(.delete, returning: .integer, needsVote: !isStrict) }
 
     /// The maximum size of a program, in bytes. It has room for a value and the one that it is compared with.
     var programByteLimit: Int { 2 * valueByteLimit + 1 << 20 }
@@ -110,11 +110,11 @@ struct KeyRouter {
         try each(of: arguments, as: combination) { KeyOperation(reading: reading, of: $0, options: readOptions) }
     }
 
-    /// Returns the command that changes a key atomically, or with a plain write if there is no majority.
+    /// Returns the command that changes a key atomically.
     private func update(
         _ name: ByteBuffer, _ change: AtomicOperation.Change, returning output: Update.Output
     ) throws(CommandError) -> Command {
-        let update = Update(change, returning: output, givesWay: isStrict ? .never : .withoutMajority)
+        let update = Update(change, returning: output)
         return .keys([KeyOperation(applying: update, to: try database.key(named: name))], .any)
     }
 
@@ -127,7 +127,6 @@ struct KeyRouter {
         let isPlain = !keepsExpiry && options.condition == .always && !options.returnsOldValue
         if isPlain { return try overwrite(arguments[1], with: arguments[2], expiry: expiry) }
         let change = AtomicOperation.Change.set(try value(arguments[2]), contentType: "", keepsExpiry ? nil : expiry)
-        // A plain write cannot stand in for one with a condition.
         guard options.condition == .always else { return try program(arguments) }
         return try update(arguments[1], change, returning: options.returnsOldValue ? .oldValue : .ok)
     }
@@ -193,7 +192,7 @@ struct KeyRouter {
         let (value, key) = (try value(bytes), try database.key(named: name))
         guard isStrict else { return KeyOperation(writing: value, to: key, expiry: expiry) }
         return KeyOperation(
-            applying: Update(.set(value, contentType: "", expiry), returning: .ok, givesWay: .never), to: key)
+            applying: Update(.set(value, contentType: "", expiry), returning: .ok), to: key)
     }
 
     private func each(

@@ -2,7 +2,7 @@ import Coordinator
 import NIOCore
 import RedisCommands
 
-/// An atomic operation that a plain write can stand in for, and the way in which a command reports its outcome.
+/// An atomic operation that needs no program, and the way in which a command reports its outcome.
 struct Update {
     enum Output {
         case ok
@@ -17,8 +17,8 @@ struct Update {
     let operation: AtomicOperation
     private let output: Output
 
-    init(_ change: AtomicOperation.Change, returning output: Output, givesWay: AtomicOperation.GivingWay) {
-        operation = AtomicOperation(change, returning: output == .oldValue ? .oldValue : .result, givesWay: givesWay)
+    init(_ change: AtomicOperation.Change, returning output: Output, needsVote: Bool = false) {
+        operation = AtomicOperation(change, returning: output == .oldValue ? .oldValue : .result, needsVote: needsVote)
         self.output = output
     }
 

@@ -53,7 +53,7 @@ enum Watching {
                 return apply(read, toFirstOf: keys, mayMark: false)
             case .failed(let failure):
                 return .reply(Reply(ofAtomicOperation: failure))
-            case .found, .absent, .written, .returned, .fellBack:
+            case .found, .absent, .written, .returned:
                 if mayMark { return apply(mark, toFirstOf: keys, mayMark: false) }
             }
             return apply(read, toFirstOf: keys.dropFirst(), mayMark: true)

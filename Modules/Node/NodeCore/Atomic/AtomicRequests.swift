@@ -60,6 +60,10 @@ struct AtomicRequests {
         if let alarm = proposers.nextAlarm, alarm <= context.now { propose(&context) { $0.expire(&$1) } }
     }
 
+    mutating func adoptView(_ context: borrowing ShardContext) {
+        proposers.quiet.follow(context.view, at: context.now)
+    }
+
     /// Fails the outstanding calls to members that cannot be reached.
     mutating func failCalls(_ context: inout ShardContext) {
         if proposers.count > 0 { propose(&context) { $0.failCalls(&$1) } }

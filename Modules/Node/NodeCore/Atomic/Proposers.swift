@@ -32,6 +32,7 @@ struct Proposers {
     /// The proposer of each round or run in progress. The answers to others match no slot.
     private var rounds: SlotTable<SlotID>
     private var leads = Leads()
+    var quiet: QuietTime = QuietTime()
     private var attemptCount: UInt64 = 0
     private var generator: SeededGenerator
 
@@ -322,8 +323,10 @@ struct Proposers {
         context.effects.append(.countAttempt(isRetry: proposer.failures > 0))
         proposer.leadEnd = Leads.end(for: proposer.key, preparedAt: context.now)
         let (bootID, attempt, generation) = (configuration.bootID, attemptCount, context.view.generation)
+        let quietTime: UInt64 = proposer.entries().areOfLastWrite ? quiet.milliseconds(at: context.now) : 0
         beginRound(proposer, slot, &context) { round in
-            proposer.coordination.prepare(in: round, bootID: bootID, attempt: attempt, generation: generation)
+            proposer.coordination.prepare(
+                in: round, bootID: bootID, attempt: attempt, generation: generation, quietTime: quietTime)
         }
     }
 

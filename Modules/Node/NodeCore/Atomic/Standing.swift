@@ -11,6 +11,8 @@ struct Standing: Equatable, Sendable {
     var forgettings: UInt64 = 0
     /// Whether the node never trusts a disk in place of a holder that is down (`--trust-disk-after never`).
     var waitsForEveryHolder = false
+    /// Whether the node or a peer has been away, and their copies were not compared since (``Doubt``).
+    var awaitsComparison: Bool = false
 
     func doubts(_ partition: PartitionID) -> Bool {
         doubted?.contains(partition) ?? false

@@ -81,7 +81,7 @@ final class FeedCheck {
             switch responses[index] {
             case .found(let object): state.object = object.visible
             case .failed(let failure): return states.isEmpty ? .failure(failure) : .success(states)
-            case .absent, .written, .returned, .fellBack, nil: break
+            case .absent, .written, .returned, nil: break
             }
             size += state.byteCount
             guard states.isEmpty || size <= FeedRound.byteLimit else { break }

@@ -8,8 +8,6 @@ package enum AtomicOutcome: Hashable, Sendable {
     case conditionFailed
     case notApplied
     case unknown
-    /// It was answered by a read, after which its sender may go on with plain writes.
-    case fallback
 
     /// Creates the outcome of the response to an operation.
     package init(_ response: KeyResponse) {
@@ -17,7 +15,6 @@ package enum AtomicOutcome: Hashable, Sendable {
             switch response {
             case .written, .returned(_, _, .some): .done
             case .found, .absent, .returned, .failed(.preconditionFailed): .conditionFailed
-            case .fellBack: .fallback
             case .failed(let failure): failure.outcome == .unknown ? .unknown : .notApplied
             }
     }

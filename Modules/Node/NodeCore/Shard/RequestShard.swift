@@ -16,7 +16,6 @@ import Storage
 /// | `Gets` | reads of this node's clients | until every replica that was asked has answered, or soon after the reply |
 /// | `Confirmations` | reads on their short path | until the reply, or the end of the get that has taken over |
 /// | `Puts` | writes that this node coordinates | until every replica has answered |
-/// | `ReplacedPuts` | those that replicas have refused, because they are replaced there | until a read has shown the outcome |
 /// | `Forwards` | writes of this node's clients that another node coordinates | until that has answered |
 /// | `Replica` | reads and copies of other nodes | until the local store has completed them |
 /// | `AtomicRequests` | atomic operations that this node coordinates or votes on | until their proposer or the store has responded |
@@ -36,7 +35,6 @@ public struct RequestShard {
     private(set) var gets: Gets
     private var confirmations: Confirmations
     private var puts: Puts
-    private var replacedPuts: ReplacedPuts
     private var forwards: Forwards
     /// The writes that wait while their key gets another coordinator (``Distances/Change``).
     private var paused: WorkTable<ReceivedPut>
@@ -54,7 +52,6 @@ public struct RequestShard {
         gets = Gets(configuration: configuration)
         confirmations = Confirmations(capacity: configuration.requestLimit)
         puts = Puts(capacity: configuration.requestLimit)
-        replacedPuts = ReplacedPuts(capacity: configuration.requestLimit)
         forwards = Forwards(capacity: configuration.requestLimit)
         paused = WorkTable(capacity: configuration.requestLimit)
         replica = Replica(capacity: configuration.replicaLimit)
@@ -65,7 +62,7 @@ public struct RequestShard {
 
     /// The number of requests in progress.
     public var workCount: Int {
-        gets.count + confirmations.count + replacedPuts.count + forwards.count + paused.count + writeCount
+        gets.count + confirmations.count + forwards.count + paused.count + writeCount
     }
 
     /// The number of requests in progress that can leave a copy or a hint in this node's store.
@@ -80,7 +77,6 @@ public struct RequestShard {
         include(gets.nextAlarm)
         include(confirmations.nextAlarm)
         include(puts.nextAlarm)
-        include(replacedPuts.nextAlarm)
         include(forwards.nextAlarm)
         include(paused.nextAlarm)
         include(atomics.nextAlarm)
@@ -105,7 +101,7 @@ public struct RequestShard {
     /// closes its connections. So its last response on each says that it has applied none that it has not answered,
     /// like `GOAWAY` in HTTP/2, and their senders choose another coordinator.
     package func farewell(at now: Instant) -> PeerResponse? {
-        let owesOutcome: Bool = puts.owesPeer || replacedPuts.owesPeer || atomics.owesPeer
+        let owesOutcome: Bool = puts.owesPeer || atomics.owesPeer
         guard isStopping, !owesOutcome || PlantedBug.farewellComesTooEarly.isPlanted else { return nil }
         return .farewell(NodeTime(bootID: configuration.bootID, instant: now))
     }
@@ -138,6 +134,7 @@ public struct RequestShard {
         case .lost(let node):
             // Requests do not use the node until it is connected again, or a new view arrives.
             down.insert(node)
+            puts.doubt.noteDisturbance(at: now)
             context = open(close(context), at: now)
             failCalls(to: { $0.position(of: node).map { PositionSet($0) } ?? [] }, &context)
         case .loaded(let call, let result):
@@ -151,6 +148,7 @@ public struct RequestShard {
         case .committed(let call, let failure):
             committed(call, failure, &context)
         case .viewChanged(let next):
+            puts.doubt.leave(view, at: now)
             (view, down) = (next, DownNodes())
             context = open(close(context), at: now)
             adoptView(&context)
@@ -169,7 +167,6 @@ public struct RequestShard {
         gets.expire(&context)
         followReferrals(&context)
         puts.expire(&context)
-        replacedPuts.expire(&context)
         forwards.expire(&context)
         while let slot = paused.popAlarm(at: now) {
             if let put = paused.remove(slot) { route(put, &context) }
@@ -205,16 +202,13 @@ public struct RequestShard {
             begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
         case .put(var put):
             if configuration.writesLocally { put.options.writeLocallyByDefault() }
-            if put.dropsContextIfHealthy {
-                let token: Token = view.ring.tokenSpace.token(of: put.key)
-                let map: ReplicaMap = context.plan(for: token, isLocal: put.options.writesLocally).map
-                if (map.replicas - map.reachable).isEmpty {
-                    (put.seeing, put.precondition) = (.everythingHere, .present)
-                }
-            }
             route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
-        case .atomic(let command) where command.operation.givesWay != .never:
-            follow(GivingWay.begin(command, of: caller, deadline: deadline, context), &context)
+        case .atomic(let command) where command.operation.needsVote:
+            // The read prefers the replicas that cannot have forgotten a vote.
+            var get: GetRequest = GetRequest(key: command.key)
+            (get.options.readsLocally, get.isStrictForRegisters) = (configuration.readsLocally, true)
+            begin(
+                Read(get, for: .callerUnlessVoted(caller, command.operation), began: now, deadline: deadline), &context)
         case .atomic(let command):
             route(ReceivedPut(.atomic(command), of: caller, under: view, began: now, deadline: deadline), &context)
         }
@@ -274,11 +268,9 @@ public struct RequestShard {
         case .coordinate(let assignment): coordinate(assignment, &context)
         case .coordinateElsewhere(let assignment, let failure): forwards.begin(after: assignment, failure, &context)
         case .read(let read): begin(read, &context)
-        case .informed(let slot, let object, let failure): puts.store(slot, informedBy: object, failure, &context)
+        case .informed(let slot, let result): puts.store(slot, after: result, &context)
         case .recovered(let slot, let object, let failure): puts.retry(slot, with: object, failure, &context)
         case .notRecovered(let slot, let failure): puts.abandon(slot, with: failure, &context)
-        case .investigate(let inquiry): replacedPuts.begin(inquiry, &context)
-        case .investigated(let slot, let response): replacedPuts.read(slot, response, &context)
         }
     }
 
@@ -342,6 +334,7 @@ public struct RequestShard {
         gets.restartStale(&context)
         puts.restartStale(&context)
         forwards.adoptView(&context)
+        atomics.adoptView(context)
         followReferrals(&context)
         failCalls(to: { [view] plan in plan.positions { !view.isReachable($0) } }, &context)
     }

@@ -13,16 +13,12 @@ enum Referral {
     /// Look for another coordinator, because this node has rejected the write without any effect.
     case coordinateElsewhere(Assignment, KeyFailure)
     case read(Read)
-    /// Go on with a local put after its read, with what its own copy lacks, and the reason if too few have answered.
-    case informed(SlotID, Object?, KeyFailure?)
+    /// Go on with a put after its first read.
+    case informed(SlotID, FirstRead.Result)
     /// Retry a put whose local copy is damaged, with what the other replicas have, or the reason why too few answered.
     case recovered(SlotID, Object?, KeyFailure?)
     /// Fail such a put, because its read could not begin.
     case notRecovered(SlotID, KeyFailure)
-    /// Find the outcome of a put that replicas have refused (``ReplacedPuts``).
-    case investigate(ReplacedPuts.Inquiry)
-    /// Go on with that, with the response to its read.
-    case investigated(SlotID, KeyResponse)
 }
 
 /// What the parts of a shard share while it handles one event, and where their effects go.
@@ -106,14 +102,8 @@ struct ShardContext: ~Copyable {
 
     /// Sends the outcome of a write to its sender: to the client, or to the node that forwarded the write.
     mutating func reply(_ response: KeyResponse, to put: ReceivedPut) {
-        var response: KeyResponse = response
-        if put.first != nil, case .failed(let failure) = response, failure.outcome == .notApplied {
-            response = .failed(failure.afterFirstWrite)
-        }
         if put.isFromPeer {
             emit(.answerPeer(.coordinated(response, at: time), to: put.caller))
-        } else if let operation = put.request.operation, GivingWay.follows(response, to: operation) {
-            refer(.read(GivingWay.read(after: put, operation, self)))
         } else {
             emit(.reply(put.addingLocalWrites(to: response), to: put.caller))
         }

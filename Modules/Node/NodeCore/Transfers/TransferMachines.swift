@@ -78,7 +78,7 @@ final class TransferMachines {
     var standing: Standing {
         Standing(
             doubted: catchUp.doubted.isEmpty ? nil : catchUp.doubted, forgettings: forgettings,
-            waitsForEveryHolder: catchUp.patience == nil)
+            waitsForEveryHolder: catchUp.patience == nil, awaitsComparison: repair.awaitsComparison)
     }
 
     /// The members that have been away, and may still lack writes that this node has.

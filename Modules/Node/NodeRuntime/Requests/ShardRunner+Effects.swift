@@ -149,7 +149,6 @@ extension ShardRunner {
         return switch response {
         case .found(let object): .found(object.ended(at: arrival()))
         case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: arrival()))
-        case .fellBack(let object): .fellBack(object.ended(at: arrival()))
         case .written, .returned, .absent, .failed: response
         }
     }

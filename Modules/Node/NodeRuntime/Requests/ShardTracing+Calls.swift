@@ -164,7 +164,7 @@ extension SpanOutcome {
             switch refusal {
             case .preconditionFailed: SpanOutcome(RequestFailure.preconditionFailed)
             case .overLimit: .error("over-limit")
-            case .busy, .suspended: .error("busy")
+            case .busy, .suspended, .reapedLately, .needsMajority: .error("busy")
             case .tooLate: .error("too-late")
             case .otherGeneration: .error("different-view")
             case .storage: .error("storage")

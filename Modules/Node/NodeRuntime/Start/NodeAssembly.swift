@@ -160,12 +160,12 @@ struct NodeAssembly {
     ) -> Gate {
         Gate(
             before: service, policy: configuration.policy(guardedBy: security), reception: security, traffic: traffic,
-            writeTerms: { [write = shard.write, timeout = shard.timeout] in
+            writeTerms: { [timeout = shard.timeout] in
                 // All partitions have the same number of owners.
                 let owners: Int = control.publishedView.withLock {
                     $0.ring.replicas(of: PartitionID(index: 0)).ownerCount
                 }
-                return WriteTerms(owners: owners, write: write, timeout: timeout)
+                return WriteTerms(owners: owners, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
             metrics: environment.metrics, tableBackups: service.archive?.tableBackups,
             isStandby: { control.isStandby.load(ordering: .relaxed) },

@@ -11,9 +11,6 @@ package enum KeyResponse: Equatable, Sendable {
     case written(dot: Dot, object: Object?)
     /// An atomic operation has run, and returns this. The dot is that of its write; `nil` if it has written nothing.
     indirect case returned(ByteBuffer, contentType: String = "", dot: Dot?)
-    /// An atomic operation has not run, and will not. A read has found this object, which has no atomic write, so its
-    /// sender may go on with a plain write (``AtomicOrPlain``).
-    case fellBack(Object)
     case failed(KeyFailure)
 
     /// The dot of the request's write, if it has certainly made one.
@@ -21,7 +18,7 @@ package enum KeyResponse: Equatable, Sendable {
         switch self {
         case .written(let dot, _): dot
         case .returned(_, _, let dot): dot
-        case .found, .absent, .fellBack, .failed: nil
+        case .found, .absent, .failed: nil
         }
     }
 
@@ -33,7 +30,7 @@ package enum KeyResponse: Equatable, Sendable {
     /// The size of the values that it has without having written, in bytes.
     package var readByteCount: Int {
         switch self {
-        case .found(let object), .fellBack(let object): object.siblings.reduce(0) { $0 + $1.content.byteCount }
+        case .found(let object): object.siblings.reduce(0) { $0 + $1.content.byteCount }
         case .returned(let bytes, _, nil): bytes.readableBytes
         case .absent, .written, .returned, .failed: 0
         }
@@ -68,8 +65,6 @@ package enum KeyFailure: Error, Hashable, Sendable {
     case timeIsDisputed
     /// An atomic operation would take a structured value for bytes.
     case valueIsStructured
-    /// Other writes have come between each read of an ``AtomicOrPlain`` and its write.
-    case contended
     /// A full disk or the memory limit has stopped a write of a group. For other keys, that is `storage`.
     case full(String, outcome: Outcome)
 
@@ -85,6 +80,6 @@ package enum KeyFailure: Error, Hashable, Sendable {
 
 extension KeyFailure: CustomStringConvertible {
     package var description: String {
-        self == .contended ? "the key changes too often to set its expiry" : RequestFailure(self).description
+        RequestFailure(self).description
     }
 }

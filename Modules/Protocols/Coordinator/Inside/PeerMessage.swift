@@ -20,10 +20,8 @@ package enum PeerResponse: Equatable, Sendable {
     /// The copy has the hash that the reader knows, and is evidence of a vote.
     case same
     case stored(durable: Bool)
-    /// The object was stored, but its write has not seen these dots of the copy, which comes without its values.
-    case storedButUnseen(Object)
-    /// The object was refused: the copy has such dots too, but has replaced its write already.
-    case replaced
+    /// The object was stored, but its write has not seen all that the copy knows.
+    case storedButUnseen
     /// The response to a coordinated write, and the coordinator's time; `nil` from an earlier release.
     case coordinated(KeyResponse, at: NodeTime?)
     case tooLate(NodeTime)

@@ -86,7 +86,6 @@ extension RequestFailure {
             case .unattainable(let parameter, let required, let replicas):
                 .unattainable(parameter, required: required, replicas: replicas)
             case .busy(let milliseconds): .busy(retryAfterMilliseconds: milliseconds)
-            case .contended: .busy(retryAfterMilliseconds: 100)
             case .tooLarge(let limit): .tooLarge(limit: limit)
             case .tooManySiblings(let limit): .tooManySiblings(limit: limit)
             case .preconditionFailed: .preconditionFailed

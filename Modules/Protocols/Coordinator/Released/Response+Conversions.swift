@@ -6,13 +6,12 @@ import StateMachines
 // of those inside, and the request tells which one is meant.
 
 extension Response {
-    /// What an atomic operation returns becomes the only value of an object, and a fallback the result of its read.
+    /// What an atomic operation returns becomes the only value of an object.
     package init(_ response: consuming KeyResponse) {
         switch consume response {
         case .found(let object): self = .found(object)
         case .absent: self = .absent
         case .written(let dot, let object): self = .written(dot: dot, object: object)
-        case .fellBack(let object): self = object.isEmpty ? .absent : .found(object)
         case .failed(let failure): self = .failed(RequestFailure(failure))
         case .returned(let bytes, let contentType, let dot):
             let carrier: Sibling = Sibling(
@@ -41,9 +40,7 @@ extension KeyResponse {
             return .returned(bytes, contentType: contentType, dot: dot)
         }
         return switch self {
-        case .found(let object) where operation.givesWay != .never: .fellBack(object)
-        case .absent where operation.givesWay != .never: .fellBack(Object())
-        case .found(let object) where operation.change != .none: unpacked(object, dot: nil)
+        case .found(let object) where operation.change != .none && !operation.needsVote: unpacked(object, dot: nil)
         case .written(let dot, let object?) where operation.returned != .object || operation.isProgram:
             unpacked(object, dot: dot)
         default: self
@@ -57,12 +54,11 @@ extension ReplicaResponse {
         case .copy(let object): self = .copy(object)
         case .nonVotingCopy(let object): self = .coordinated(object.map(Response.found) ?? .absent, at: nil)
         case .stored(let isDurable): self = .stored(durable: isDurable)
-        case .storedButUnseen(let unseen): self = .copy(unseen)
         case .coordinated(let response, let time): self = .coordinated(Response(response), at: time)
         case .tooLate(let time), .farewell(let time): self = .tooLate(time)
         case .time(let time): self = .time(time)
         case .differentView(let epoch): self = .differentView(epoch)
-        case .busy, .replaced: self = .busy
+        case .busy, .storedButUnseen: self = .busy
         case .damaged: self = .damaged
         // A public request has no hash.
         case .failed, .lacksRoom, .same: self = .failed
@@ -84,7 +80,7 @@ extension PeerResponse {
     package init(_ response: consuming ReplicaResponse, to question: Question) {
         switch consume response {
         case .copy(let object):
-            if question == .write, let object { self = .storedButUnseen(object) } else { self = .copy(object) }
+            self = question == .write && object != nil ? .storedButUnseen : .copy(object)
         case .coordinated(let response, let time):
             switch (question, response) {
             case (.read, .found(let object)): self = .nonVotingCopy(object)

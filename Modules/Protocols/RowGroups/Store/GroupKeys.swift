@@ -76,7 +76,6 @@ package struct GroupKeys: Sendable {
         case .written, .returned: .written
         case .failed(.preconditionFailed): .outdated
         case .failed(let failure): Self.result(of: failure)
-        case .fellBack: .failed(GroupFailure(.invalid, "an owner has not run an atomic operation"), isCertain: true)
         }
     }
 

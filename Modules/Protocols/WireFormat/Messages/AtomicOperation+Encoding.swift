@@ -5,7 +5,7 @@ import StateMachines
 // An atomic operation. Bytes and media types have a length prefix.
 //
 //     flags        bit 0: each sibling counts; 1–2: return the result, the old value, the object;
-//                  3–4: fall back never, without a majority, without a vote; 5: the reader's time follows in 8 bytes
+//                  3: ignored, and set only by release 0.8; 4: zero; 5: the reader's time follows in 8 bytes
 //     condition    1 byte: 0 always, 1 absent, 2 present, 3 equals and the bytes, 4 unchanged and a context,
 //                  5 expires within, and both bounds in 8 bytes
 //     change       1 byte: 0 none, 1 set with expiry, media type and bytes, 2 delete, 3 expire with expiry,
@@ -32,8 +32,7 @@ extension AtomicOperation {
     }
 
     func encode(into writer: inout FieldWriter) {
-        let choices = returned.rawValue << 1 | givesWay.rawValue << 3
-        writer.writeByte((siblings == .all ? 1 : 0) | choices | (readerTime == 0 ? 0 : 32))
+        writer.writeByte((siblings == .all ? 1 : 0) | returned.rawValue << 1 | (readerTime == 0 ? 0 : 32))
         if readerTime != 0 { writer.writeInteger(readerTime) }
         switch condition {
         case .always: writer.writeByte(0)
@@ -76,14 +75,14 @@ extension AtomicOperation {
 
     convenience init(decoding reader: inout FieldReader) throws(DecodingFailure) {
         let flags = try reader.decodeInteger(as: UInt8.self, "atomic operation")
-        guard flags < 64, let returned = Returned(rawValue: flags >> 1 & 3),
-            let givesWay = GivingWay(rawValue: flags >> 3 & 3)
-        else { throw .invalid("atomic operation") }
+        guard flags < 64, flags & 16 == 0, let returned = Returned(rawValue: flags >> 1 & 3) else {
+            throw .invalid("atomic operation")
+        }
         let readerTime = flags & 32 == 0 ? 0 : try reader.decodeTime("time of the reader")
         let condition = try reader.decodeCondition()
         self.init(
             try reader.decodeChange(), if: condition, siblings: flags & 1 != 0 ? .all : .latest,
-            returning: returned, givesWay: givesWay, readerTime: readerTime)
+            returning: returned, readerTime: readerTime)
     }
 }
 

@@ -75,8 +75,8 @@ extension ExtensionTag {
     static let sharedSettings: ExtensionTag = ExtensionTag(rawValue: 36)
     /// In the reply to a ``MembershipExchange``: the sender's `--evict-after`.
     static let evictAfter: ExtensionTag = ExtensionTag(rawValue: 37)
-    /// In the answer of a replica that is busy, without content: it has replaced the write already.
-    static let replaced: ExtensionTag = ExtensionTag(rawValue: 38)
+    /// In the answer of a replica that is busy, without content: the write has not seen all of its copy.
+    static let unseen: ExtensionTag = ExtensionTag(rawValue: 38)
     /// In the answer of a replica that abstains, without content: its store has lost records of unknown keys.
     static let lacksRecords: ExtensionTag = ExtensionTag(rawValue: 39)
     /// In ``NodeStatistics``: a `ZoneBacklog` for each zone for which writes wait.

@@ -23,10 +23,7 @@ extension KeyFailure {
 
 extension KeyResponse {
     package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
-        switch self {
-        case .found, .absent, .written, .returned, .fellBack, .failed:
-            Response(self).encode(into: &buffer, isExtended: isExtended)
-        }
+        Response(self).encode(into: &buffer, isExtended: isExtended)
         if isExtended, case .failed(let failure) = self { failure.encodeCode(into: &buffer) }
     }
 
@@ -50,7 +47,7 @@ extension PeerResponse {
         ReplicaResponse(self).encode(into: &buffer, isExtended: isExtended)
         if isExtended, case .coordinated(.failed(let failure), _) = self { failure.encodeCode(into: &buffer) }
         if isExtended, case .lacksRoom = self { buffer.writeExtension(.lacksRoom) { _ in } }
-        if isExtended, case .replaced = self { buffer.writeExtension(.replaced) { _ in } }
+        if isExtended, case .storedButUnseen = self { buffer.writeExtension(.unseen) { _ in } }
     }
 
     package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
@@ -61,14 +58,14 @@ extension PeerResponse {
             return
         }
         var code: KeyFailure.Code?
-        var isReplaced: Bool = false
-        let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code, isReplaced: &isReplaced)
+        var isUnseen: Bool = false
+        let response: ReplicaResponse = try ReplicaResponse(decoding: &buffer, code: &code, isUnseen: &isUnseen)
         if let code, case .coordinated(.failed(let failure), let time) = response {
             self = .coordinated(.failed(KeyFailure(failure, code: code)), at: time)
         } else if code == .full, case .failed = response {
             self = .lacksRoom
-        } else if isReplaced {
-            self = .replaced
+        } else if isUnseen {
+            self = .storedButUnseen
         } else {
             self.init(response, to: question)
         }

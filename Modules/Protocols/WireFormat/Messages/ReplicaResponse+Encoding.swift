@@ -77,11 +77,11 @@ extension ReplicaResponse {
 
     /// Decodes a response that fills the buffer. Values are slices of it, so copy what you keep.
     public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var (code, isReplaced): (KeyFailure.Code?, Bool) = (nil, false)
-        try self.init(decoding: &buffer, code: &code, isReplaced: &isReplaced)
+        var (code, isUnseen): (KeyFailure.Code?, Bool) = (nil, false)
+        try self.init(decoding: &buffer, code: &code, isUnseen: &isUnseen)
     }
 
-    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?, isReplaced: inout Bool)
+    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?, isUnseen: inout Bool)
         throws(DecodingFailure)
     {
         guard let tag = Tag(rawValue: try buffer.decodeInteger("replica response")) else {
@@ -106,7 +106,7 @@ extension ReplicaResponse {
         try buffer.decodeExtensions("replica response") { (tag, _) throws(DecodingFailure) in
             if tag == .damagedCopy, self == .failed { self = .damaged }
             if tag == .lacksRoom, self == .failed { code = .full }
-            if tag == .replaced, self == .busy { isReplaced = true }
+            if tag == .unseen, self == .busy { isUnseen = true }
         }
     }
 

@@ -7,13 +7,10 @@ public struct ClientWrite: Sendable {
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
         case first
-        /// The first stage of a local write, which also replaces this copy of other replicas of its site.
+        /// The first stage of a write that has read first, and also replaces this copy of other replicas.
         case informed(by: Object)
         /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
         case replica(Object)
-        /// The coordinator gives the write another dot, to replace what replicas have reported. It keeps its
-        /// timestamp, so that it hides no later write.
-        case second(after: Dot, HybridTimestamp)
         /// The first stage, with a timestamp that is given.
         case backdated(HybridTimestamp)
         /// The coordinator of a page's delete removes its copy without a tombstone, in place of the first stage.
@@ -31,6 +28,8 @@ public struct ClientWrite: Sendable {
         var generation: ReapGeneration
         var latest: Instant
         var stage: Stage = .first
+        var canReadFirst: Bool = false
+        var lacksMajority: Bool = false
     }
 
     /// Copies of a write share their fields until one changes, so that a copy counts only one reference.
@@ -48,6 +47,16 @@ public struct ClientWrite: Sendable {
     package var stage: Stage {
         get { box.fields.stage }
         set { ownBox().fields.stage = newValue }
+    }
+    /// Whether the store is to answer ``StoreRefusal/reapedLately`` if that applies.
+    package var canReadFirst: Bool {
+        get { box.fields.canReadFirst }
+        set { ownBox().fields.canReadFirst = newValue }
+    }
+    /// Whether the coordinator cannot reach a majority, so that a key with an atomic write must not be written.
+    package var lacksMajority: Bool {
+        get { box.fields.lacksMajority }
+        set { ownBox().fields.lacksMajority = newValue }
     }
     /// The key's token.
     public var token: UInt64 {

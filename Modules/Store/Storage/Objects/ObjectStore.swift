@@ -104,7 +104,7 @@ public final class ObjectStore {
             switch consume operation {
             case .write(let write):
                 switch write.stage {
-                case .first, .informed, .second, .backdated:
+                case .first, .informed, .backdated:
                     return try writer.write(write, wall: wall, through: &gate, into: &batch)
                 case .discard:
                     return try discard(write, under: reader.generation) ?? PageDiscarder.coordinated
@@ -198,6 +198,7 @@ public final class ObjectStore {
             for entry in reader.entries(of: token) where entry.hash == hash && !entry.isClosed {
                 reader.changes.noteReaping(of: entry.sequence)
             }
+            writer.reaped.insert(token)
             // One record that cannot be read must not end every round.
             try? remover.reap(token: token, hash: hash, check: generation.reapCheck, wall: wall, in: &batch)
         case .replace(let token, let hash, let others):

@@ -8,6 +8,7 @@ struct ObjectWriter {
     var epochs: Epochs
     /// See ``ObjectStore/rebuiltCopies``.
     private(set) var rebuiltCopies = 0
+    var reaped: ReapedTokens = ReapedTokens()
     private let reader: ObjectReader
     private let limits: SiblingLimits
     private var clock = HybridLogicalClock()
@@ -48,11 +49,12 @@ struct ObjectWriter {
             return .refused(.storage(.outOfMemory))
         }
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
+        if write.lacksMajority, object.hasAtomicWrite { return .refused(.needsMajority) }
         guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
-        guard let final = Self.repeating(write, in: &object) else { return .refused(.busy) }
+        if copy.isNew, write.canReadFirst, !isClosed, reaped.contains(write.token) { return .refused(.reapedLately) }
         let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
         if let refusal = (isClosed ? .ofGroups : limits).makeRoom(
-            for: final.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
+            for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
         {
             return .refused(.overLimit(refusal))
         }
@@ -67,39 +69,16 @@ struct ObjectWriter {
         copy.object = nil
         clock.comeBack(to: wall)
         let timestamp: HybridTimestamp =
-            switch final.stage {
-            case .second(_, let given), .backdated(let given): given
+            switch write.stage {
+            case .backdated(let given): given
             case .first, .informed, .replica, .discard: clock.now(wall: wall)
             }
         let dot = object.write(
-            final.content, expiry: final.expiry.time(from: wall), timestamp: timestamp,
+            write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
             seeing: write.seeing, as: ActorID(node: epochs.actor, epoch: epoch))
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
         return .written(object: object, dot: dot)
-    }
-
-    /// Returns what a write becomes if it is a second one, and makes room for that.
-    ///
-    /// If later writes have replaced the first, its value must not come back. The reported dots are then replaced by a
-    /// tombstone that is older than any write, which no reader sees. Returns `nil` if a reported write has replaced
-    /// the first: a replica of release 0.7 or earlier reports those too.
-    private static func repeating(_ write: ClientWrite, in object: inout Object) -> ClientWrite? {
-        guard case .second(let first, let timestamp) = write.stage, case .seen(let seen) = write.seeing else {
-            return write
-        }
-        if object.hasReplaced(first), object.siblings.allSatisfy({ seen.contains($0.dot) }),
-            !PlantedBug.replacedWriteIsReported.isPlanted
-        {
-            return nil
-        }
-        // A vote hides the plain writes that it would replace, and may never be chosen.
-        let isOver: Bool = !object.hasRegister && object.isSuperseded(first, besides: seen)
-        object.removeRepeatedWrites(before: first, timestamp)
-        guard isOver, !PlantedBug.secondWriteRevivesValue.isPlanted else { return write }
-        var tombstone: ClientWrite = write
-        (tombstone.content, tombstone.expiry, tombstone.stage) = (.tombstone, .never, .backdated(.zero))
-        return tombstone
     }
 
     /// Returns whether a write replaces all values by a smaller one, and fits into the part of the reserve for deletes.
@@ -110,7 +89,7 @@ struct ObjectWriter {
     }
 
     /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
-    /// the write has not seen, the result is `storedButUnseen`, or `tooLate` if the write is replaced here already.
+    /// the write has not seen, the result is `storedButUnseen`.
     mutating func replicate(
         _ write: ClientWrite, as incoming: Object, wall: UInt64, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
@@ -118,13 +97,10 @@ struct ObjectWriter {
         let (token, key): (UInt64, ByteBuffer) = (write.token, write.key)
         if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
         let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
-        guard let local = copy.object, let unseen = local.unseen(by: incoming), let dot = incoming.replacingWrite?.dot
-        else { return merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch) }
-        // A client or an atomic operation may have read the write and replaced it. A second write would undo that.
-        if local.hasReplaced(dot), !PlantedBug.replacedWriteIsReported.isPlanted { return .refused(.tooLate) }
+        let isStale: Bool = copy.object?.hasWrites(unseenBy: incoming) ?? false
         let result: PreparedOperation = merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
-        guard case .accepted = result else { return result }
-        return .storedButUnseen(unseen, by: dot)
+        guard isStale, case .accepted = result, let dot = incoming.replacingWrite?.dot else { return result }
+        return .storedButUnseen(by: dot)
     }
 
     /// Merges another replica's copy into the local one. Does nothing if that has everything already.

@@ -33,7 +33,7 @@ public enum StoreOperation: Sendable {
 /// The result of adding an operation to the batch. It is stored when the batch is.
 public enum PreparedOperation: Equatable, Sendable {
     /// A client's write has this dot, and the object is to be sent on. The coordinator sends the whole object to the
-    /// other replicas. Such a replica sends back the dots that the write has not seen, if there are any.
+    /// other replicas. At such a replica, it means that the local copy has writes which that one has not seen.
     case written(object: Object, dot: Dot)
     /// The operation is in the batch, or nothing has to be stored because the local copy already covers it.
     case accepted
@@ -42,10 +42,10 @@ public enum PreparedOperation: Equatable, Sendable {
     /// The operation was rejected, and has no effect.
     case refused(StoreRefusal)
 
-    /// Returns a replica's result for a write without a context that has not seen these dots of the local copy. A new
-    /// case would break users' switches, so it is a ``written(object:dot:)``.
-    static func storedButUnseen(_ unseen: Object, by write: Dot) -> PreparedOperation {
-        .written(object: unseen, dot: write)
+    /// Returns a replica's result for a write without a context that has not seen all of the local copy. A new case
+    /// would break users' switches, so it is a ``written(object:dot:)``.
+    static func storedButUnseen(by write: Dot) -> PreparedOperation {
+        .written(object: Object(), dot: write)
     }
 }
 
@@ -65,6 +65,11 @@ public enum StoreRefusal: Error, Hashable, Sendable {
     case otherGeneration
     /// The store is suspended (``ObjectReader/isSuspended``).
     case suspended
+    /// The store has lately reaped the key's tombstone, which other replicas may still have. Only for a coordinator
+    /// that can read these first.
+    case reapedLately
+    /// The key has an atomic write, and the coordinator has said that it cannot reach a majority.
+    case needsMajority
     /// The local copy could not be read, or the disk cannot store the write.
     case storage(StorageFailure)
 }

@@ -15,7 +15,7 @@ extension Invariant {
             .tokensAreKept, .revocationsHold, .plaintextStaysOff, .nobodyIsLockedOut, .ledgersComeToRest,
             .goodputHolds, .politeClientsAreServed, .tokensShareEqually, .overloadEnds, .stopsFailNoWrite,
             .feedsAreComplete, .feedsResume, .sickMembersArePassedOver, .requestsTakeShortestWays,
-            .onlyOperatorsGiveUpData, .waitCoversMissedWrites,
+            .onlyOperatorsGiveUpData, .waitCoversMissedWrites, .atomicKeysNeedMajority,
         ] + ofSites + ofGroups + ofTables + ofStreams + ofArchives + ofCaches
 
     static let ofGroups: [Invariant] = [
@@ -76,6 +76,8 @@ extension Invariant {
         "reads, reaping and departures go on after damage, or a member names a way out, and that works")
     package static let answeredInTime = Invariant(
         "answeredInTime", "a running node answers each request by its deadline")
+    static let atomicKeysNeedMajority: Invariant = Invariant(
+        "atomicKeysNeedMajority", "a plain write needs a majority if an owner that takes part knows of an atomic write")
     package static let stopsFailNoWrite: Invariant = Invariant(
         "stopsFailNoWrite", "the orderly stop of a node fails no write of the other nodes' clients")
     package static let membershipConverges = Invariant(

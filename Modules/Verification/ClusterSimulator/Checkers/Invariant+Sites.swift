@@ -13,7 +13,7 @@ extension Invariant {
     static let localWritesReplace: Invariant = Invariant(
         "localWritesReplace", "a strict local write without a context replaces those writes")
     static let localWritesAreStoredOnce: Invariant = Invariant(
-        "localWritesAreStoredOnce", "a local write has one dot")
+        "localWritesAreStoredOnce", "a local write has one dot, and no write of another site makes it fail")
     static let concurrentWritesStay: Invariant = Invariant(
         "concurrentWritesStay",
         "a write is replaced only by one whose context covers it, or by one without a context where it had arrived")

@@ -29,7 +29,7 @@ struct RulesInForce {
     /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
     var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
 
-    /// Whether all nodes run this release from the start. Release 0.1 has no leases, no second writes and no
+    /// Whether all nodes run this release from the start. Release 0.1 has no leases, no reports and no
     /// safeguards of departures.
     var hasOneRelease: Bool { run.world.options.earlierReleases == 0 }
 

@@ -47,10 +47,10 @@ enum PlantedBugList {
                 .busyDeleteKeepsContext,
             ]
         ),
-        (Circumstances(faults: [.clogging], isRacing: true), [.replacedWriteIsReported]),
+        (Circumstances(faults: [.clogging], isRacing: true), [.reportedWriteIsRepeated]),
         (Circumstances(faults: [.restoredBackup, .clone]), [.restoredNodeGoesOn]),
         (Circumstances(faults: [.partition, .kill, .pause, .clogging]), [.fallbackSaysAbsent, .anyHashMatches]),
-        (Circumstances(faults: [.kill, .powerCut]), [.readRepairMendsItsCoordinatorOnly, .staleCoordinatorIsTrusted]),
+        (Circumstances(faults: [.kill, .powerCut]), [.readRepairMendsItsCoordinatorOnly]),
         (Circumstances(faults: [.kill], seconds: 120), [.checkpointCoversLaterWrites]),
         (Circumstances(faults: [.failedRead, .kill, .partition]), [.failedReadIsAbsence]),
         (Circumstances(faults: [.failedRead], isAtomic: true, hasGroups: true), [.failedReadIsLoss]),
@@ -106,7 +106,7 @@ enum PlantedBugList {
             [
                 .voteReplacesAtOnce, .ballotIgnoresGeneration, .refusalIsNotVoted, .retryRunsAgain, .lostVoteKeepsEpoch,
                 .atomicWriteIsStampedAnew, .leaderIgnoresPlainWrites, .leadOutlivesPromise, .unsettledReadIsAnswered,
-                .fallbackOverlooksVote, .staleRunIsCast,
+                .deleteOverlooksVote, .staleRunIsCast,
             ]
         ),
         (
@@ -151,7 +151,7 @@ enum PlantedBugList {
         (.lateVote, [.reapingConfirmsOnce]),
         (.hiddenValue, [.hidingVoteIsReaped]),
         (.hastyRound, [.youngTombstoneIsReaped]),
-        (.overtakenWrite, [.reportOmitsReplacedWrites]),
+        (.earlyDrop, [.reapedKeyIsWrittenUnread]),
         (.forgottenVote, [.doubtedCopyMatches]),
         (.shrunkenValue, [.shrunkenCopyIsCompared]),
         (.missedSwap, [.oneReplicaConfirmsHead, .anyCopyConfirmsHead]),
@@ -166,12 +166,12 @@ enum PlantedBugList {
             ]
         ),
         (.distance, [.farMemberCoordinates, .readIgnoresDistance, .distanceIsJudgedAlone, .readJoinsEarlierRound]),
-        (.replacedWrites, [.secondWriteRevivesValue, .refusedPutIsAcknowledged]),
+        (.replacedWrites, [.reportedWriteIsAcknowledged, .coordinatorNeverDoubts]),
         (.fullDisks, [.promiseUsesRoomForDeletes]),
         (.fullReplicas, [.replicaGuessesIntent]),
         (.drainedDisks, [.fullStoreRefusesWorkers]),
         (.drainedMemory, [.producersUseReserve, .fullMemoryRefusesPages]),
-        (.fallingBack, [.expiryUndoesLaterWrite]),
+        (.cut, [.conditionIsPlain, .commandHidesPlainWrite, .plainWriteIgnoresRegister, .deleteNeedsNoHolder]),
         (.idleOperations, [.promiseIsAChange]),
         (.overflowingJournals, [.gapWakesNobody]),
         (.sparseRange, [.rangeOutrunsAMember]),

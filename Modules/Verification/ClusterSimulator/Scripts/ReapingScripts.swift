@@ -57,6 +57,17 @@ struct ReapingScripts {
         }
     }
 
+    func writeBetweenDrops() throws(Violation) {
+        try key.write(ScriptedKey.value)
+        try key.write(.tombstone)
+        holds.add([.drop], from: key.owners[0])
+        key.beginRound()
+        guard cluster.run(for: 15_000, until: { !key.isStored(at: key.owners[0]) }), key.isStored(at: last) else {
+            throw Violation(.tombstonesAreReaped, "the first owner is not the first to drop a tombstone")
+        }
+        try key.write(ScriptedKey.value, to: .quorum, isSloppy: true)
+    }
+
     func restoreDeletedValue() throws(Violation) {
         try key.write(ScriptedKey.value)
         let image = last.fileSystem.image()

@@ -13,8 +13,8 @@ enum ReplacedWriteScript: CaseIterable {
     case byIncrement
     /// A has missed a value. A delete follows the put there, and overtakes it on the way to the other owners.
     case byOvertakingDelete
-    /// The same in order, but A learns of the value between the two. So only the put takes a second write.
-    case beforeSecondWrite
+    /// A has missed a value. A client reads the put and deletes it, before A has the answers of the other owners.
+    case beforeReports
     /// A has missed a value. A write that has seen only the put overtakes it, so nothing replaces that value.
     case besideMissedValue
 
@@ -27,7 +27,8 @@ enum ReplacedWriteScript: CaseIterable {
             let client: RacingClient = RacingClient(key: ScriptedKey(in: cluster))
             switch script {
             case .byReader, .byIncrement: try script.coordinateTwice(client)
-            case .byOvertakingDelete, .beforeSecondWrite: try script.deleteAtStaleOwner(client)
+            case .byOvertakingDelete: try script.deleteAtStaleOwner(client)
+            case .beforeReports: try script.deleteBeforeReports(client)
             case .besideMissedValue: try script.replaceAtStaleOwner(client)
             }
         }
@@ -55,14 +56,19 @@ enum ReplacedWriteScript: CaseIterable {
         try client.expect(oneOf: [value], by: .readersWritesLast)
     }
 
-    /// Lets A miss a value, and then coordinate a strict put, whose copies are held back.
-    private func putAtStaleOwner(_ client: RacingClient) throws(Violation) -> (put: Int, late: Holds.Hold) {
+    /// Lets A miss a value, and leaves it no reason for doubt.
+    private func missValue(_ client: RacingClient) throws(Violation) {
         let cluster: ScriptedCluster = client.cluster
         cluster.holds.add([.handover], to: client.a)
         let missed: Holds.Hold = cluster.holds.add([.forward, .store], to: client.a)
         try client.expectSuccess(of: client.write("old", at: client.b))
         cluster.holds.lose(missed)
+    }
 
+    /// Lets A miss a value, and then coordinate a strict put, whose copies are held back.
+    private func putAtStaleOwner(_ client: RacingClient) throws(Violation) -> (put: Int, late: Holds.Hold) {
+        let cluster: ScriptedCluster = client.cluster
+        try missValue(client)
         let late: Holds.Hold = cluster.holds.add([.store], from: client.a)
         let put: Int = client.write("new", at: client.a, isStrict: true)
         cluster.run(for: 10)
@@ -85,18 +91,24 @@ enum ReplacedWriteScript: CaseIterable {
     private func deleteAtStaleOwner(_ client: RacingClient) throws(Violation) {
         let cluster: ScriptedCluster = client.cluster
         let (put, late): (Int, Holds.Hold) = try putAtStaleOwner(client)
-        let later: Holds.Hold = cluster.holds.add(self == .beforeSecondWrite ? [.store] : [], from: client.a)
-        if self == .beforeSecondWrite {
-            _ = cluster.submit(.get(GetRequest(key: client.key.key)), to: client.a.index)
-            cluster.run(for: 10)
-        }
         let delete: Int = client.write(nil, at: client.a, isStrict: true)
         cluster.run(for: 10)
-        cluster.holds.lose(later)
         cluster.holds.release(late)
-        cluster.run(for: 10)
-        cluster.holds.release(later)
-        try client.expectSuccess(of: put, delete)
+        for request in [put, delete] {
+            if case .written = cluster.response(to: request) { try client.expect(oneOf: [], by: .plainWritesReplace) }
+        }
+        // The reports have put A in doubt.
+        try client.expectSuccess(of: client.write(nil, at: client.a))
         try client.expect(oneOf: [], by: .overwrittenStaysGone)
+    }
+
+    private func deleteBeforeReports(_ client: RacingClient) throws(Violation) {
+        try missValue(client)
+        for host in [client.b, client.c] { client.delay(from: host, to: client.a, by: 100) }
+        let put: Int = client.write("new", at: client.a)
+        let context: CausalContext = try client.waitFor("new", at: client.b, RequestOptions(read: .one))
+        try client.expectSuccess(of: client.write(nil, at: client.a, seeing: context))
+        _ = client.cluster.response(to: put)
+        try client.expect(oneOf: [], by: .replacedStaysGone)
     }
 }

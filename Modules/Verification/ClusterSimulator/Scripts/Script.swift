@@ -28,8 +28,6 @@ package enum Script: String, CaseIterable, Sendable {
     case staleOwners
     /// The only copy of a write is damaged, and the other owners get theirs after its repair has ended.
     case lateCopies
-    /// A write without a context reaches the replicas after later ones (``OvertakingScript``).
-    case overtakenWrite
     /// A coordinator is stopped while the other nodes forward writes to it (``StopScript``).
     case orderlyStop
     /// The same, without the time to finish those that it has.
@@ -42,6 +40,8 @@ package enum Script: String, CaseIterable, Sendable {
     case lateWrite
     /// A drop arrives after its key was written again.
     case lateDrop
+    /// A key is written when only its first owner has dropped its tombstone.
+    case earlyDrop
     /// Drops that are not in the index are compacted, and a start reads the whole log (``DropScript``).
     case unindexedDrops
     /// A disk with a value is restored after that was deleted and reaped, and is read during its revalidation.
@@ -96,8 +96,8 @@ package enum Script: String, CaseIterable, Sendable {
     case drainedDisks
     /// The same at the limit on memory.
     case drainedMemory
-    /// Atomic operations fall back to plain writes (``FallbackScript``).
-    case fallingBack
+    /// Clients with default settings write at both sides of a cut between five members (``CutDrill``).
+    case cut
     /// Atomic operations write nothing while a consumer waits.
     case idleOperations
     /// A key is deleted and all nodes restart, while a consumer pauses for less than the history (``FeedScript``).
@@ -240,6 +240,7 @@ package enum Script: String, CaseIterable, Sendable {
         case .earlyExpiry: CacheScript(seed: seed).run()
         case .cache: CacheDrill(seed: seed).run()
         case .triggers: TriggerScript(seed: seed).run()
+        case .cut: CutDrill(seed: seed).run()
         case .races: RaceScript.run(seed: seed)
         case .replacedWrites: ReplacedWriteScript.run(seed: seed)
         default: ScriptedCluster(options: options, seed: seed).play(nodes: nodeCount, play)
@@ -282,12 +283,12 @@ package enum Script: String, CaseIterable, Sendable {
         case .failedPull: try HandoffScripts(key: key).failPull()
         case .lateCopies: try HandoffScripts(key: key).damageOnlyCopy()
         case .staleOwners: try HandoffScripts(key: key).readStaleOwners()
-        case .overtakenWrite: try OvertakingScript(key: key).run()
         case .orderlyStop, .hurriedStop: try StopScript(in: cluster).play(isHurried: self == .hurriedStop)
         case .missedDelete: try reaping.missDelete()
         case .stray: try reaping.leaveStray()
         case .lateWrite: try reaping.delayWrite()
         case .lateDrop: try reaping.delayDrop()
+        case .earlyDrop: try reaping.writeBetweenDrops()
         case .unindexedDrops: try DropScript(cluster: cluster).run()
         case .restoredValue: try reaping.restoreDeletedValue()
         case .clonedValue: try reaping.cloneDeletedValue()
@@ -307,7 +308,7 @@ package enum Script: String, CaseIterable, Sendable {
             .streamLoss, .races, .replacedWrites:
             break
         case .restoredSiblings: break
-        case .fallingBack: try FallbackScript(key: key).run()
+        case .cut: break
         case .idleOperations: try FeedScript(key: key).writeNothing()
         case .shortPause, .longPause: try FeedScript(key: key).pause(isLong: self == .longPause)
         case .restoredFeed: try FeedScript(key: key).restoreAll()

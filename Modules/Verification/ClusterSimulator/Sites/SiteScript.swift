@@ -155,10 +155,10 @@ struct SiteScript {
         }
         try expectSuccess(cluster.ask(Self.put("other"), of: other.index), of: "a write")
         cluster.run(for: 100)
-        // So the third owner completes the write's quorum.
-        owners[1].commitFactor = 50
+        // So only the third owner, which has the other write, can complete the quorum.
+        world.network.cloggedUntil[World.pair(owners[0].index, owners[1].index)] = world.now + 10 * FaultInjector.second
         guard case .written(let dot, _) = cluster.ask(Self.put("local"), of: owners[0].index), dot.counter == 1 else {
-            throw Violation(.localWritesAreStoredOnce, "a write of another site has caused a second write")
+            throw Violation(.localWritesAreStoredOnce, "a write of another site has kept a local one from succeeding")
         }
     }
 

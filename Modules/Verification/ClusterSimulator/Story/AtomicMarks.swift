@@ -6,8 +6,6 @@ struct AtomicMarks: Equatable, Sendable {
     private(set) var done = 0
     private(set) var notApplied = 0
     private(set) var unknown = 0
-    /// Those of the done ones that have certainly given way to a sloppy read.
-    private(set) var gaveWay = 0
     /// Those that have ended while a run kept to the conditions of their promises.
     private(set) var judged = 0
 
@@ -19,7 +17,6 @@ struct AtomicMarks: Equatable, Sendable {
             case .notApplied: notApplied += 1
             case .unknown, .pending: unknown += 1
             }
-            if call.hasGivenWay { gaveWay += 1 }
             if call.began < end { judged += 1 }
         }
     }
@@ -28,7 +25,6 @@ struct AtomicMarks: Equatable, Sendable {
         done += other.done
         notApplied += other.notApplied
         unknown += other.unknown
-        gaveWay += other.gaveWay
         judged += other.judged
     }
 
@@ -37,7 +33,7 @@ struct AtomicMarks: Equatable, Sendable {
         guard self != AtomicMarks() else { return [] }
         return [
             "atomic operations: their outcomes, and how many were judged", "  atomicDone: \(done)",
-            "  atomicNotApplied: \(notApplied)", "  atomicUnknown: \(unknown)", "  atomicGaveWay: \(gaveWay)",
+            "  atomicNotApplied: \(notApplied)", "  atomicUnknown: \(unknown)",
             "  atomicJudged: \(judged)",
         ]
     }

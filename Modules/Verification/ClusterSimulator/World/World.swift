@@ -347,7 +347,7 @@ final class World {
     private static func recoded(_ request: KeyRequest) -> KeyRequest {
         // Only interfaces in the node's own process send these.
         if case .get(let get) = request, get.isStrictForRegisters { return request }
-        if case .put(let put) = request, put.dropsContextIfHealthy { return request }
+        if case .atomic(let command) = request, command.operation.needsVote { return request }
         var bytes = ByteBuffer()
         request.encode(into: &bytes)
         do {

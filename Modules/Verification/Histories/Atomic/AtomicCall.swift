@@ -62,9 +62,6 @@ package struct AtomicCall: Sendable {
         if case .plainWrite = kind { true } else { false }
     }
 
-    /// Whether the response is that of a read, although the operation has asked for its result.
-    package var hasGivenWay: Bool { isAnsweredByRead && operation.returned == .result }
-
     /// Whether the response has the form of a read's.
     var isAnsweredByRead: Bool {
         switch response {
@@ -100,9 +97,9 @@ extension AtomicCall: CustomStringConvertible {
     /// A line of a story.
     package var description: String {
         let end = ended == .max ? "never" : "\(Instant(nanoseconds: ended))"
-        let givesWay = operation.givesWay == .never ? "" : " (gives way \(operation.givesWay))"
+        let form = operation.needsVote ? " if the key has a vote" : ""
         return
-            "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action)\(givesWay) → \(result) at \(end)"
+            "\(Instant(nanoseconds: began)) client \(client) at node \(node) \(action)\(form) → \(result) at \(end)"
     }
 
     private var action: String {

@@ -70,12 +70,8 @@ struct AtomicClient {
         switch call.kind {
         case .strictRead:
             kind = .registerRead(generator.chance(1, in: 4) ? .one : .quorum)
-        case .atomic(let operation) where operation.change != .none:
-            let isDelete = operation.change == .delete && generator.chance(1, in: 2)
-            kind = .atomic(
-                AtomicOperation(
-                    operation.change, if: operation.condition, returning: operation.returned,
-                    givesWay: isDelete ? .withoutVote : .withoutMajority))
+        case .atomic(let operation) where operation.change == .delete && operation.condition == .always:
+            kind = .atomic(AtomicOperation(.delete, returning: operation.returned, needsVote: true))
         default:
             return call
         }

@@ -46,8 +46,8 @@ package struct AtomicKey: Sendable {
 
     /// Returns the calls, with a sloppy read in place of each that may have been answered by one.
     ///
-    /// That is a read that is strict only for registers, or an operation that gives way, unless it shows the value of
-    /// a vote. Without faults, a sloppy read of a majority misses no chosen vote, and no operation lacks a majority.
+    /// That is a read that is strict only for registers, or a delete that needs a vote, unless it shows the value of
+    /// a vote. Without faults, a sloppy read of a majority misses no chosen vote.
     func orderedCalls(isHealthy: Bool) -> [AtomicCall] {
         // Only looked up, never iterated.
         var atomicDots: Set<Dot> = []
@@ -56,11 +56,10 @@ package struct AtomicKey: Sendable {
         }
         return calls.map { call in
             let isStrict =
-                switch (call.kind, call.operation.givesWay) {
-                case (.registerRead(.quorum), _), (_, .withoutVote): isHealthy && model != .mixed
+                switch (call.kind, call.operation.needsVote) {
+                case (.registerRead(.quorum), _), (_, true): isHealthy && model != .mixed
                 case (.registerRead, _): false
-                case (_, .withoutMajority): isHealthy
-                case (_, .never): true
+                case (_, false): true
                 }
             guard !isStrict, call.isAnsweredByRead else { return call }
             if case .found(let object) = call.response,

@@ -30,7 +30,7 @@ package struct AtomicWorkload {
     /// Creates clients that have not begun, and a key for each of the `models`.
     ///
     /// - Parameters:
-    ///   - sendsWeakForms: Whether some operations may give way, and some reads are strict only for registers. RPC
+    ///   - sendsWeakForms: Whether some deletes need a vote, and some reads are strict only for registers. RPC
     ///     cannot carry such reads.
     ///   - isOmitted: Which turns of which clients to leave out, to make a failing run smaller.
     package init(

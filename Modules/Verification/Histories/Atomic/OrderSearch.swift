@@ -42,18 +42,14 @@ struct OrderSearch {
 
     /// Creates a search among calls in the order of their beginnings.
     ///
-    /// Unless `repeatsPlainWrites` is off, a plain write may take effect twice. The other parameters are those of
-    /// ``AtomicStep/init(_:until:tolerance:isMixed:)``.
-    init(_ calls: [AtomicCall], until end: Int64 = .max, tolerance: Int64?, repeatsPlainWrites: Bool = true) {
+    /// The parameters are those of ``AtomicStep/init(_:until:tolerance:isMixed:)``.
+    init(_ calls: [AtomicCall], until end: Int64 = .max, tolerance: Int64?) {
         let isMixed = calls.contains(where: \.isPlainWrite)
         for (number, call) in calls.enumerated() {
             guard let step = AtomicStep(call, until: end, tolerance: tolerance, isMixed: isMixed) else { continue }
             if case .increment = step.operation.change { prefixes = nil }
             for value in step.comparedValues { notePrefixes(of: value) }
-            // A coordinator that was stale writes a second time. Twice in a row is the same as once.
-            for _ in 0..<(call.isPlainWrite && repeatsPlainWrites ? 2 : 1) {
-                if step.report == .unknown { unknown.append(step) } else { known.append((step, number)) }
-            }
+            if step.report == .unknown { unknown.append(step) } else { known.append((step, number)) }
         }
         var effects: [AtomicOperation] = []
         for (index, step) in unknown.enumerated() {

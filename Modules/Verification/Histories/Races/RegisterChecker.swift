@@ -18,7 +18,7 @@ package struct RegisterChecker: Sendable {
             return Violation(.healthyKeysAreRegisters, flaw, key: key.name, operation: number)
         }
         let calls: [AtomicCall] = key.operations.map { Self.call(for: operations[$0], of: key) }
-        switch OrderSearch(calls, until: end, tolerance: nil, repeatsPlainWrites: false).run(limit: workLimit) {
+        switch OrderSearch(calls, until: end, tolerance: nil).run(limit: workLimit) {
         case .linearizable:
             return nil
         case .unexplained(let call):

@@ -58,8 +58,7 @@ extension Workload {
     {
         let operation: Operation = history.operations[number]
         guard var deletion = clients[operation.client].deletion else { return response }
-        let inner: KeyResponse = KeyResponse(response)
-        let step: AtomicOrPlain.Step = deletion.receive(deletion.isAtomic ? inner.answering(Self.del) : inner) { 0 }
+        let step: CountedDelete.Step = deletion.receive(KeyResponse(response)) { 0 }
         clients[operation.client].deletion = deletion
         switch step {
         case .send(let request):
@@ -69,9 +68,6 @@ extension Workload {
         case .done: return response
         }
     }
-
-    /// The operation with which the Redis port begins a `DEL`.
-    static let del: AtomicOperation = AtomicOperation(.delete, returning: .result, givesWay: .withoutVote)
 
     private mutating func writeInRace(
         _ client: Int, _ key: Int, _ node: Int, seeing: WriteContext, _ cluster: some ClusterUnderTest

@@ -143,14 +143,13 @@ struct Forwards {
         case .coordinated(let response, _):
             guard let put = works.remove(slot)?.put else { return }
             context.countRequest()
-            // Only the node of its client lets an operation fall back.
-            context.reply(put.request.operation.map { response.answering($0.insisting) } ?? response, to: put)
+            context.reply(put.request.operation.map { response.answering($0) } ?? response, to: put)
         case .differentView:
             guard let put = works[slot]?.put else { return }
             context.disagree(with: node)
             works.change(slot) { $0.state = .disagreed }
             works.setAlarm(context.retryTime(of: put.began, before: put.deadline), of: slot)
-        case .failed, .damaged, .copy, .nonVotingCopy, .same, .stored, .storedButUnseen, .replaced, .farewell,
+        case .failed, .damaged, .copy, .nonVotingCopy, .same, .stored, .storedButUnseen, .farewell,
             .lacksRoom:
             lost(slot, &context)
         }

@@ -111,7 +111,9 @@ struct Confirmations {
 
     private mutating func finish(_ work: Confirmation, _ gets: inout Gets, _ context: inout ShardContext) {
         if !work.hasHedged { gets.hedge.record(inTime: work.agreeing.count, late: 0) }
-        if case .localPut(let slot, _) = work.read.recipient { return context.refer(.informed(slot, nil, nil)) }
+        if case .firstRead(let slot, _) = work.read.recipient {
+            return context.refer(.informed(slot, FirstRead.Result(holders: work.agreeing.count)))
+        }
         if let copy = work.copy, copy.hasRegister, let hash = work.hash {
             recentHeads.remember(copy, hash: hash, as: work.read.request.key, at: context.now)
         }

@@ -81,11 +81,13 @@ struct GetWork {
             map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
             reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
         // A page never changes, and the reads of a head are strict.
-        if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key), !read.recipient.isLocalPut {
+        if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key), !read.recipient.isFirstRead {
             coordination.writeBackIfHealthy()
         }
-        registers = RegisterWatch(
-            of: request, needing: requirement, in: plan.map, isLocal: plan.isLocal, plan.view.standing)
+        if !read.recipient.isFirstRead {
+            registers = RegisterWatch(
+                of: request, needing: requirement, in: plan.map, isLocal: plan.isLocal, plan.view.standing)
+        }
         fallbackTime = min(read.deadline, now.advanced(byNanoseconds: configuration.fallbackDelay))
     }
 
@@ -150,27 +152,23 @@ struct GetWork {
         let response: KeyResponse = response(for: outcome)
         var failure: KeyFailure? { if case .failed(let failure) = response { failure } else { nil } }
         switch read.recipient {
-        case .caller(let caller):
+        case .caller(let caller), .callerUnlessVoted(let caller, _):
             context.reply(response, toReader: caller)
-        case .callerUnlessVoted(let caller, let operation, _):
-            context.reply(GivingWay.response(to: operation, after: response, of: coordination), toReader: caller)
         case .damagedPut(let slot, _):
             context.refer(.recovered(slot, coordination.merged, failure))
-        case .localPut(let slot, _):
+        case .firstRead(let slot, _):
             let news: Object? = coordination.merged.flatMap {
                 coordination.replicas(having: $0).contains(plan.ownPosition ?? -1) ? nil : $0
             }
-            context.refer(.informed(slot, news, failure))
-        case .replacedPut(let slot, _):
-            // A vote hides the plain writes that it would replace, and may never be chosen.
-            context.refer(.investigated(slot, coordination.merged?.hasRegister == true ? .absent : response))
+            let holders: Int = ((coordination.answered | coordination.damaged) & plan.map.holders).count
+            context.refer(.informed(slot, FirstRead.Result(news: news, holders: holders, failure: failure)))
         }
     }
 
     /// Sends the merged object to the replicas that were stale. Nobody waits for the outcome: if this fails, the next
     /// read that asks the replica repairs it.
     func repair(_ stale: PositionSet, _ context: inout ShardContext) {
-        guard let merged = coordination.merged, !stale.isEmpty, !read.recipient.isLocalPut else { return }
+        guard let merged = coordination.merged, !stale.isEmpty, !read.recipient.isFirstRead else { return }
         context.emit(.observe(.repaired(replicas: stale.count)))
         if context.configuration.isTraced { context.emit(.followUp(for: read.recipient.caller)) }
         for position in stale
@@ -220,11 +218,11 @@ struct GetWork {
     /// whether the read is over.
     func passToProposer(before step: GetStep, _ context: inout ShardContext) -> Bool {
         guard let result = coordination.result ?? coordination.merged, result.hasAtomicWrite else { return false }
-        let (operation, deadline): (AtomicOperation, Instant)
+        let operation: AtomicOperation
         switch read.recipient {
-        case .callerUnlessVoted(_, let wanted, let end) where step.reply != nil || !step.writeBack.isEmpty:
-            if PlantedBug.fallbackOverlooksVote.isPlanted { return false }
-            (operation, deadline) = (wanted.insisting, end)
+        case .callerUnlessVoted(_, let wanted) where step.reply != nil || !step.writeBack.isEmpty:
+            if PlantedBug.deleteOverlooksVote.isPlanted { return false }
+            operation = wanted
         case .caller(let caller) where step.hasResult:
             guard let registers else { return false }
             if read.request.arrival == nil, result.siblings.contains(where: { $0.expiry != 0 }) {
@@ -235,15 +233,15 @@ struct GetWork {
             let elapsed: UInt64 = UInt64(max(read.began.nanoseconds(to: context.now), 0) / 1_000_000)
             let wall: UInt64 = read.request.arrival.map { $0 + elapsed } ?? 0
             guard registers.needsProposer(for: result, of: coordination, plan.wholeMap, at: wall) else { return false }
-            (operation, deadline) = (AtomicOperation(.none, readerTime: wall), read.deadline)
-        case .caller, .callerUnlessVoted, .damagedPut, .localPut, .replacedPut:
+            operation = AtomicOperation(.none, readerTime: wall)
+        case .caller, .callerUnlessVoted, .damagedPut, .firstRead:
             return false
         }
         // The proposer needs only a quorum, and so may miss a plain write that the read has seen.
         repair(coordination.staleReplicas(), &context)
         let put: ReceivedPut = ReceivedPut(
             .atomic(AtomicCommand(operation, on: read.request.key)), of: read.recipient.caller, under: context.view,
-            began: read.began, deadline: deadline,
+            began: read.began, deadline: read.deadline,
             localWrites: plan.isLocal && operation.change == .none ? result.plain : nil)
         context.refer(.route(put))
         return true

@@ -84,7 +84,7 @@ struct Gets {
             advance(call.slot, &context) { $0.coordination.writtenBack(call.position) }
         case .damaged:
             replace(in: call.slot, &context) { $0.receiveDamage(from: call.position) }
-        case .busy, .failed, .storedButUnseen, .replaced, .coordinated, .tooLate, .time, .farewell, .lacksRoom:
+        case .busy, .failed, .storedButUnseen, .coordinated, .tooLate, .time, .farewell, .lacksRoom:
             failed(call, &context)
         }
     }
@@ -238,7 +238,7 @@ struct Gets {
             return
         }
         guard step.hasReply || !(step.writeBack | step.repair).isEmpty, let work = works[slot] else { return }
-        if work.read.recipient.isLocalPut {
+        if work.read.recipient.isFirstRead {
             // The answers are enough for it, without a write-back.
             works.remove(slot)
             return work.reply(step.reply ?? .found(work.coordination.merged ?? Object()), &context)

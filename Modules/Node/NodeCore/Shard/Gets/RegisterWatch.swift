@@ -86,9 +86,3 @@ struct RegisterWatch {
         return !result.hasVoted || !Round(map: map, own: nil).isQuorum(voters)
     }
 }
-
-extension Object {
-    /// Whether the copy has a vote with a write. A chosen write is in every later vote, so if the merged copies of a
-    /// quorum have none, none is chosen. Promises and failed conditions therefore cost a key no availability.
-    var hasAtomicWrite: Bool { hasRegister && vote.sibling != nil }
-}

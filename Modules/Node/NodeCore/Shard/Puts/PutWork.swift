@@ -5,15 +5,6 @@ import PlantedBugs
 import StateMachines
 import Storage
 
-/// What follows when the outcome of a write is known.
-enum PutConclusion {
-    case respond(KeyResponse, to: ReceivedPut)
-    /// Replicas have reported dots that a second write has to replace (``UnseenReports``).
-    case writeAgain(ReceivedPut)
-    /// It has missed its quorum, and was replaced at a replica before it arrived there.
-    case investigate(ReplacedPuts.Inquiry)
-}
-
 /// A write that this node coordinates.
 struct PutWork {
     let put: ReceivedPut
@@ -24,25 +15,20 @@ struct PutWork {
     let own: Int
     var coordination: PutCoordination
     var local = LocalWrite.preparing
-    var reports = UnseenReports()
-    /// For a local write without a context, which reads in place of asking for reports: what that read has added to
-    /// the own copy, which is usually empty. `nil` for other writes.
+    /// What its ``FirstRead`` has added to the own copy, which is usually nothing.
     var learned: Object?
+    /// Whether it has read first, so that it needs no reports.
+    var isInformed: Bool = false
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// Whether a replica has had no room for the page of a group.
     var lacksRoom: Bool = false
-    /// Whether a replica has refused the write, because it is replaced there.
-    private var isReplaced: Bool = false
-    /// W.
-    private let size: QuorumSize
     /// The nodes that rejected the write before, when they were asked to coordinate it.
     private let rejectedBy: PositionSet
 
-    init(_ assignment: Assignment, generation: ReapGeneration, learned: Object?, _ configuration: ShardConfiguration) {
+    init(_ assignment: Assignment, generation: ReapGeneration, _ configuration: ShardConfiguration) {
         (put, plan, own, rejectedBy) = (assignment.put, assignment.plan, assignment.own, assignment.rejectedBy)
-        (self.generation, self.learned) = (generation, learned)
-        size = put.size(configuration)
+        self.generation = generation
         coordination = PutCoordination(
             map: plan.map, requirement: put.requirement(in: plan, configuration),
             isSloppy: put.options.sloppy || PlantedBug.strictWriteCountsFallbacks.isPlanted, own: own)
@@ -51,12 +37,13 @@ struct PutWork {
 
     var assignment: Assignment { Assignment(put: put, plan: plan, own: own, rejectedBy: rejectedBy) }
 
-    /// Returns the write under another plan, with its object and the reports so far.
+    /// Returns the write under another plan, with its object.
     func restarted(under plan: ReplicaPlan, own: Int, _ configuration: ShardConfiguration) -> PutWork {
         let assignment: Assignment = Assignment(put: put, plan: plan, own: own, rejectedBy: rejectedBy)
-        var again: PutWork = PutWork(assignment, generation: generation, learned: learned, configuration)
-        (again.local, again.reports, again.lacksRoom) = (local, reports, lacksRoom)
+        var again: PutWork = PutWork(assignment, generation: generation, configuration)
+        (again.local, again.learned, again.isInformed, again.lacksRoom) = (local, learned, isInformed, lacksRoom)
         again.local.restart()
+        again.protectAtomicWrite()
         return again
     }
 
@@ -66,27 +53,45 @@ struct PutWork {
         coordination.offer(fallbacks: plan.addFallbacks(down: down))
     }
 
-    /// Handles a replica at which the write is replaced already.
-    mutating func noteReplacement(at position: Int) -> PutStep {
-        isReplaced = true
-        return coordination.refuse(position)
+    /// Has the write wait for a majority if its key has an atomic write, which it could otherwise undo much later. A
+    /// local quorum is its client's choice not to wait for other sites.
+    mutating func protectAtomicWrite() {
+        guard local.made?.object.hasAtomicWrite == true, !plan.isLocal,
+            !PlantedBug.plainWriteIgnoresRegister.isPlanted
+        else { return }
+        coordination.requireMajority()
     }
 
-    /// Whether replicas have to report what the object lacks (``UnseenReports``).
+    /// Whether replicas have to report if the object lacks what they know. One that does so does not count.
     var asksForUnseen: Bool {
-        put.replacesUnseen && (learned == nil || PlantedBug.localWriteAsksForReports.isPlanted)
-            && !PlantedBug.staleCoordinatorIsTrusted.isPlanted
+        put.replacesUnseen && (plan.isLocal ? PlantedBug.localWriteAsksForReports.isPlanted : !isInformed)
     }
 
-    /// Returns the read of a local quorum with which a local write without a context begins. A sloppy write can do
-    /// without it, and so gives it only a part of its time.
-    func readOfSite(as slot: SlotID, _ context: borrowing ShardContext) -> Read {
-        var request: GetRequest = GetRequest(key: put.key, options: RequestOptions(sloppy: put.options.sloppy))
-        request.options.readsLocally = true
-        let patience: Int64 = min(
-            context.now.nanoseconds(to: put.deadline) / 2, 2 * context.configuration.fallbackDelay)
-        let deadline: Instant = put.options.sloppy ? context.now.advanced(byNanoseconds: patience) : put.deadline
-        return Read(request, for: .localPut(slot, put.caller), began: context.now, deadline: deadline)
+    /// Handles the report of a replica.
+    mutating func report(_ position: Int, isDurable: Bool) -> PutStep {
+        // All values of a page are the same, so it does not matter which of them stay.
+        put.isOfGroup || PlantedBug.reportedWriteIsAcknowledged.isPlanted
+            ? coordination.acknowledge(position, isDurable: isDurable) : coordination.report(position)
+    }
+
+    /// Returns what the own store gets.
+    func localWrite(recovered: Object?, lacksQuorum: Bool = false) -> ClientWrite {
+        var write: ClientWrite = put.localWrite(recovered: recovered, under: generation)
+        if lacksQuorum || !plan.hasMajority, !plan.isLocal, !PlantedBug.plainWriteIgnoresRegister.isPlanted {
+            write.lacksMajority = !put.isOfGroup
+        }
+        return write
+    }
+
+    /// The failure of a write that has needed a majority or a holder, and was not applied.
+    var lackOfMajority: KeyFailure {
+        let (required, present): (Int, PositionSet) = (
+            QuorumSize.quorum.resolved(owners: plan.map.owners.count),
+            plan.hasMajority ? plan.map.holders & PositionSet(own) : plan.map.holders & plan.map.reachable
+        )
+        return .unavailable(
+            required: required, available: min(present.count, required - 1),
+            missing: plan.members(at: plan.map.replicas - present), outcome: .notApplied)
     }
 
     /// Returns the read of the other replicas for a write whose own copy is damaged. That copy has counted for usual
@@ -131,16 +136,9 @@ struct PutWork {
         }
     }
 
-    func conclude(_ outcome: PutOutcome) -> PutConclusion {
-        guard let made = local.made else { return .respond(.failed(failure(for: outcome)), to: put) }
-        if outcome == .written {
-            return reports.second(after: put, made).map { .writeAgain($0) } ?? .respond(put.success(made), to: put)
-        }
-        guard isReplaced, case .unavailable = outcome else { return .respond(.failed(failure(for: outcome)), to: put) }
-        let owners: Int = plan.map.owners.count
-        let sizes: [QuorumSize] = [.quorum, size, put.options.durableWrite ?? size]
-        let readSize: QuorumSize = sizes.max { $0.resolved(owners: owners) < $1.resolved(owners: owners) } ?? .quorum
-        return .investigate(.init(put: put, made: made, readSize: readSize, failure: failure(for: outcome)))
+    func response(to outcome: PutOutcome) -> KeyResponse {
+        guard outcome == .written, let made = local.made else { return .failed(failure(for: outcome)) }
+        return put.success(made)
     }
 
     private func failure(for outcome: PutOutcome) -> KeyFailure {

@@ -8,11 +8,15 @@ import Storage
 /// The plain writes that this node coordinates.
 ///
 /// ```
-///   begin ──────────────────► the local store gives it a dot ──► replicas answer ──► response, or a second write
-///     └── read of the site ──┘   only a local write without a context, which never has a second write
+///   begin ───────────────► the local store gives it its dot ──► replicas answer ──► response
+///     └── ``FirstRead`` ──┘
 /// ```
 /// ``PutCoordination`` decides whom to send the object to, when to respond, and who gets a hint.
+///
+/// A write without a context has to replace all that its quorum has. Either it reads that first, or it counts only the
+/// replicas that knew nothing more. It is never stored again, because a client may have read and replaced it by then.
 struct Puts {
+    var doubt: Doubt = Doubt()
     private var works: WorkTable<PutWork>
 
     init(capacity: Int) {
@@ -29,29 +33,34 @@ struct Puts {
 
     // MARK: - The local store
 
-    /// Passes a write to the local store, or begins its read of the site.
+    /// Passes a write to the local store, or begins its first read.
     ///
-    /// - Parameter recovered: What the other replicas have of the key, if the local copy is damaged, and a generation
-    ///   from before they were asked.
+    /// - Parameter recovered: What the other replicas have of the key, if the local copy is damaged, a generation from
+    ///   before they were asked, and whether that includes a first read.
     mutating func begin(
-        _ assignment: Assignment, recovered: (object: Object, generation: ReapGeneration)? = nil,
+        _ assignment: Assignment, recovered: (object: Object, generation: ReapGeneration, isInformed: Bool)? = nil,
         _ context: inout ShardContext
     ) {
         let put: ReceivedPut = assignment.put
-        let generation: ReapGeneration = recovered?.generation ?? context.view.generation
-        let readsSite: Bool = assignment.plan.isLocal && put.replacesUnseen
-        let work: PutWork = PutWork(
-            assignment, generation: generation, learned: readsSite ? Object() : nil, context.configuration)
+        var work: PutWork = PutWork(
+            assignment, generation: recovered?.generation ?? context.view.generation, context.configuration)
+        work.isInformed = recovered?.isInformed ?? false
+        var write: ClientWrite = work.localWrite(recovered: recovered?.object)
+        write.canReadFirst = recovered == nil && work.asksForUnseen && assignment.plan.replicas.count > 1
         guard let slot = works.insert(consume work, alarm: context.fallbackTime(before: put.deadline)) else {
             return context.fail(put, with: context.busy)
         }
         // The first step does nothing, unless too few replicas can be reached. Then the put fails at once.
         advance(slot, &context) { $0.coordination.begin() }
         guard works.contains(slot) else { return }
-        if readsSite, recovered == nil, !PlantedBug.localWriteReadsNothing.isPlanted, let work = works[slot] {
-            return context.refer(.read(work.readOfSite(as: slot, context)))
+        let now: Instant = context.now
+        if recovered == nil,
+            FirstRead.isNeeded(
+                for: assignment, isInDoubt: doubt.holds(for: assignment.plan, own: assignment.own, at: now),
+                context.configuration)
+        {
+            return readFirst(assignment, as: slot, &context)
         }
-        var write: ClientWrite = put.localWrite(recovered: recovered?.object, under: generation)
         if put.deletesPage, context.view.discardsPages, !PlantedBug.deadPageLeavesTombstone.isPlanted {
             write.stage = .discard
         }
@@ -59,27 +68,33 @@ struct Puts {
         context.reportIfNotOwner(put.token)
     }
 
-    /// Passes a local write to the local store, after the read of its site.
-    ///
-    /// - Parameter failure: Why that read has failed, if too few replicas have answered.
-    mutating func store(_ slot: SlotID, informedBy copy: Object?, _ failure: KeyFailure?, _ context: inout ShardContext)
-    {
-        guard
-            let (put, placement, own, generation) = works.read(
-                slot, { ($0.put, $0.plan.placement, $0.own, $0.generation) })
-        else { return }
-        if let failure, !put.options.sloppy { return abandon(slot, with: failure, &context) }
-        guard context.agrees(placement, about: put.token) else {
+    private func readFirst(_ assignment: Assignment, as slot: SlotID, _ context: inout ShardContext) {
+        let (put, plan): (ReceivedPut, ReplicaPlan) = (assignment.put, assignment.plan)
+        let read: FirstRead = FirstRead(before: put, under: plan, context.configuration)
+        context.refer(.read(read.read(before: put, under: plan, as: slot, context)))
+    }
+
+    /// Passes a write to the local store, after its first read.
+    mutating func store(_ slot: SlotID, after result: FirstRead.Result, _ context: inout ShardContext) {
+        guard let work = works[slot] else { return }
+        let (put, plan): (ReceivedPut, ReplicaPlan) = (work.put, work.plan)
+        let read: FirstRead = FirstRead(before: put, under: plan, context.configuration)
+        if let failure = result.failure, !put.options.sloppy, plan.isLocal || read.lacksQuorum(result) {
+            return abandon(slot, with: failure, &context)
+        }
+        // Its tombstone would replace nothing, and stand beside the value.
+        if put.deletesUnseen, result.holders == 0, !plan.isHolder(work.own), !PlantedBug.deleteNeedsNoHolder.isPlanted {
+            return abandon(slot, with: put.lackOfOwners(in: plan, context.configuration), &context)
+        }
+        guard context.agrees(plan.placement, about: put.token) else {
             works.remove(slot)
             guard put.isFromPeer else { return context.refer(.route(put)) }
             return context.emit(.answerPeer(.differentView(context.view.ring.epoch), to: put.caller))
         }
-        var write: ClientWrite = put.localWrite(recovered: nil, under: generation)
-        if let copy {
-            write.stage = .informed(by: copy)
-            works.change(slot) { $0.learned = copy }
-        }
-        context.emit(.store(CallID(.puts, slot, position: own), .write(write)))
+        var write: ClientWrite = work.localWrite(recovered: nil, lacksQuorum: read.lacksQuorum(result))
+        if let news = result.news { write.stage = .informed(by: news) }
+        works.change(slot) { ($0.learned, $0.isInformed) = (result.news, read.informs(result)) }
+        context.emit(.store(CallID(.puts, slot, position: work.own), .write(write)))
         context.reportIfNotOwner(put.token)
     }
 
@@ -98,6 +113,7 @@ struct Puts {
             }
             advance(call.slot, &context) { work in
                 work.local = .prepared((object, dot))
+                work.protectAtomicWrite()
                 return work.coordination.prepared()
             }
             if PlantedBug.coordinatorCountsItselfTooEarly.isPlanted { acknowledgeOwnCopy(call.slot, &context) }
@@ -123,15 +139,27 @@ struct Puts {
     private mutating func refused(_ slot: SlotID, _ refusal: StoreRefusal, _ context: inout ShardContext) {
         guard let work = works[slot] else { return }
         let put: ReceivedPut = work.put
-        if case .storage(.damaged) = refusal, put.first == nil {
+        switch refusal {
+        case .storage(.damaged):
             // The local copy is damaged, so read those of the other replicas first.
             return context.refer(.read(work.readOfOthers(as: slot, context)))
+        case .reapedLately:
+            // The store may still report the commit of that batch, which the new call ID must not match.
+            works.remove(slot)
+            guard let next = works.insert(work, alarm: context.fallbackTime(before: put.deadline)) else { return }
+            return readFirst(work.assignment, as: next, &context)
+        case .needsMajority:
+            return abandon(slot, with: work.lackOfMajority, &context)
+        case .preconditionFailed, .overLimit:
+            break
+        case .busy, .tooLate, .otherGeneration:
+            doubt.noteDisturbance(at: context.now)
+        case .storage, .suspended:
+            doubt.noteMissedWrite(at: context.now)
         }
         works.remove(slot)
         let failure = KeyFailure(refusal, of: put.key, retryAfter: context.configuration.retryAfterMilliseconds)
         switch refusal {
-        case _ where put.first != nil:
-            context.fail(put, with: failure)
         case .tooLate where put.isFromPeer:
             context.emit(.answerPeer(.tooLate(context.time), to: put.caller))
         case .storage where !put.isFromPeer, .suspended where !put.isFromPeer:
@@ -156,7 +184,7 @@ struct Puts {
         } else if context.agrees(work.plan.placement, about: work.put.token) {
             var object: Object = recovered ?? Object()
             if let learned = work.learned { object.merge(learned) }
-            begin(work.assignment, recovered: (object, work.generation), &context)
+            begin(work.assignment, recovered: (object, work.generation, work.isInformed), &context)
         } else if work.put.isFromPeer {
             // The node that forwarded the write looks for another coordinator.
             context.fail(work.put, with: context.busy)
@@ -176,13 +204,9 @@ struct Puts {
         switch response {
         case .stored(let isDurable):
             advance(call.slot, &context) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
-        case .storedButUnseen(let unseen):
-            advance(call.slot, &context) { work in
-                work.reports.note(unseen)
-                return work.coordination.acknowledgeBeforeSecondWrite(call.position)
-            }
-        case .replaced:
-            advance(call.slot, &context) { $0.noteReplacement(at: call.position) }
+        case .storedButUnseen:
+            let isDurable: Bool = context.configuration.isDurable
+            advance(call.slot, &context) { $0.report(call.position, isDurable: isDurable) }
         case .differentView:
             guard let work = works[call.slot] else { return }
             context.disagree(with: work.plan.node(at: call.position))
@@ -277,11 +301,12 @@ struct Puts {
         switch PreparedCopy(operation) {
         case .stored:
             break
-        case .storedButUnseen(let unseen):
-            works.change(call.slot) { $0.reports.note(unseen) }
-        case .replaced:
+        case .storedButUnseen where works.read(call.slot, { $0.put.isOfGroup }) == true:
+            break
+        case .storedButUnseen:
+            // Its commit must not count.
             works.change(call.slot) { $0.local.rejectMerge() }
-            answered(call, .replaced, &context)
+            answered(call, .storedButUnseen, &context)
         case .refused:
             // The write goes on, because the other replicas may have it already.
             works.change(call.slot) { $0.local.rejectMerge() }
@@ -295,23 +320,14 @@ struct Puts {
     private mutating func advance(_ slot: SlotID, _ context: inout ShardContext, _ event: (inout PutWork) -> PutStep) {
         guard let step = works.change(slot, event), !step.isEmpty else { return }
         works.change(slot) { $0.emitMessages(step, as: slot, &context) }
-        let conclusion: PutConclusion? = step.reply.flatMap { outcome in works.read(slot) { $0.conclude(outcome) } }
-        if step.isFinished { works.remove(slot) }
-        switch conclusion {
-        case .respond(let response, let put):
-            context.countRequest()
-            context.reply(response, to: put)
-        case .writeAgain(let second):
-            // No other node can take it over. The first write keeps its entry until its other replicas have answered.
-            var plan: ReplicaPlan = context.plan(for: second)
-            guard let own = plan.addOwnPosition(down: context.down) else {
-                return context.fail(second, with: second.lackOfOwners(in: plan, context.configuration))
-            }
-            begin(Assignment(put: second, plan: plan, own: own), &context)
-        case .investigate(let inquiry):
-            context.refer(.investigate(inquiry))
-        case nil:
-            break
+        let ended: (put: ReceivedPut, response: KeyResponse, isStale: Bool)? = step.reply.flatMap { outcome in
+            works.read(slot) { ($0.put, $0.response(to: outcome), outcome != .written && $0.coordination.isReported) }
         }
+        if step.isFinished { works.remove(slot) }
+        guard let ended else { return }
+        if ended.isStale { doubt.noteMissedWrite(at: context.now) }
+        if ended.isStale, PlantedBug.reportedWriteIsRepeated.isPlanted { return context.refer(.route(ended.put)) }
+        context.countRequest()
+        context.reply(ended.response, to: ended.put)
     }
 }

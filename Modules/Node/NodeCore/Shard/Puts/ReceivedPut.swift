@@ -21,15 +21,13 @@ final class ReceivedPut: Sendable {
     /// Whether another node has forwarded the write to this one. If this node rejects it, that node looks for another
     /// coordinator.
     let isFromPeer: Bool
-    /// If this is a second write (``UnseenReports``), the first. That has taken effect, whatever becomes of this one.
-    let first: LocalWrite.Made?
     /// If a local read has become this atomic operation, the plain writes that it has found. The response gets them
     /// too, because the proposer's majority need not meet a local quorum.
     let localWrites: Object?
 
     init(
         _ request: WriteRequest, of caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
-        isFromPeer: Bool, first: LocalWrite.Made? = nil, localWrites: Object? = nil
+        isFromPeer: Bool, localWrites: Object? = nil
     ) {
         (self.request, key, options) = (request, request.key, request.options)
         self.caller = caller
@@ -38,7 +36,7 @@ final class ReceivedPut: Sendable {
         self.deadline = deadline
         self.latest = latest
         self.isFromPeer = isFromPeer
-        (self.first, self.localWrites) = (first, localWrites)
+        self.localWrites = localWrites
     }
 
     /// Creates the write of a client.
@@ -59,11 +57,16 @@ final class ReceivedPut: Sendable {
         if case .plain(let request) = request { request.replacesUnseen } else { false }
     }
 
-    /// Whether it deletes the page of a group, in whatever state each replica has that.
-    var deletesPage: Bool {
-        guard ClosedKeys.isPage(key), case .plain(let request) = request else { return false }
-        return request.content == .tombstone && request.replacesUnseen
+    /// Whether it is a delete that is to remove whatever the key has.
+    var deletesUnseen: Bool {
+        if case .plain(let request) = request { request.content == .tombstone && request.replacesUnseen } else { false }
     }
+
+    /// Whether it writes the head or a page of a group.
+    var isOfGroup: Bool { ClosedKeys.contains(key) }
+
+    /// Whether it deletes the page of a group, in whatever state each replica has that.
+    var deletesPage: Bool { ClosedKeys.isPage(key) && deletesUnseen }
 
     /// Whether it writes the loss mark over the head of a group.
     private var buriesHead: Bool {
@@ -110,12 +113,10 @@ final class ReceivedPut: Sendable {
     /// Returns what the coordinator gives its own store, which answers with the object and its dot.
     func localWrite(recovered: Object?, under generation: ReapGeneration) -> ClientWrite {
         guard case .plain(let request) = request else { preconditionFailure("\(request) is not a plain write") }
-        var write: ClientWrite = ClientWrite(
+        return ClientWrite(
             token: token.value, key: request.key, content: request.content, seeing: request.seeing,
             precondition: request.precondition, expiry: request.expiry, recovered: recovered, generation: generation,
             latest: latest)
-        if let first = first?.object.replacingWrite { write.stage = .second(after: first.dot, first.timestamp) }
-        return write
     }
 
     /// Returns the response of a proposer, with the ``localWrites``.
@@ -129,11 +130,6 @@ final class ReceivedPut: Sendable {
     /// Returns the response to a plain write that has succeeded.
     func success(_ made: LocalWrite.Made) -> KeyResponse {
         guard case .plain(let request) = request else { preconditionFailure("\(request) is not a plain write") }
-        var made: LocalWrite.Made = made
-        // The second write has become a tombstone, because later writes had replaced the first.
-        if let first, made.object.siblings.contains(where: { $0.dot == made.dot && $0.content != request.content }) {
-            made = first
-        }
         return .written(dot: made.dot, object: request.returnsObject ? made.object.visible : nil)
     }
 }
@@ -160,7 +156,8 @@ extension KeyFailure {
                 .tooLarge(limit: limit)
             case .overLimit(.contextTooLarge(let limit)):
                 .invalid("with this context, that of the key would exceed \(limit) entries")
-            case .busy, .tooLate, .otherGeneration, .suspended: .busy(retryAfterMilliseconds: retryAfter)
+            case .busy, .tooLate, .otherGeneration, .suspended, .reapedLately, .needsMajority:
+                .busy(retryAfterMilliseconds: retryAfter)
             case .storage(let failure) where failure.isLackOfRoom && ClosedKeys.contains(key):
                 .full(failure.description, outcome: .notApplied)
             case .storage(let failure): .storage(failure.description, outcome: .notApplied)

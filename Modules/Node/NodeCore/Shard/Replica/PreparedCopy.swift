@@ -7,17 +7,14 @@ import Storage
 enum PreparedCopy {
     /// It is in the batch.
     case stored
-    /// It is in the batch, and the local copy has dots that its write has not seen (``UnseenReports``).
-    case storedButUnseen(Object)
-    /// It is not, because the local copy has such dots, and has replaced the write already.
-    case replaced
+    /// It is in the batch, and the local copy has dots that its write has not seen.
+    case storedButUnseen
     case refused(StoreRefusal)
 
     init(_ operation: PreparedOperation) {
         switch operation {
         case .accepted, .partitionDirtied: self = .stored
-        case .written(let unseen, _): self = .storedButUnseen(unseen)
-        case .refused(.tooLate): self = .replaced
+        case .written: self = .storedButUnseen
         case .refused(let refusal): self = .refused(refusal)
         }
     }
@@ -25,7 +22,7 @@ enum PreparedCopy {
 
 extension StoreOperation {
     /// Returns the operation with which a replica stores another node's object: its stage of a write without a context,
-    /// which reports what that write has not seen, or else a merge.
+    /// which reports if that write has not seen all, or else a merge.
     static func storing(
         _ object: Object, token: Token, key: ByteBuffer, generation: ReapGeneration, asksForUnseen: Bool
     ) -> StoreOperation {

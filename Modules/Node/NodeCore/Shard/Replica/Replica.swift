@@ -10,8 +10,8 @@ import Storage
 struct Replica {
     private struct Work {
         let caller: Caller
-        /// The dots of the local copy that a write without a context has not seen (``UnseenReports``).
-        var unseen: Object?
+        /// Whether the local copy has dots that a write without a context has not seen.
+        var hasUnseen: Bool = false
         /// For a read: whether this node is catching up, and whether the reader has its membership, with all boot IDs.
         var isCatchingUp: Bool = false
         var hasSameMembership: Bool = true
@@ -143,10 +143,8 @@ struct Replica {
         switch PreparedCopy(operation) {
         case .stored:
             break
-        case .storedButUnseen(let unseen):
-            served.change(slot) { $0.unseen = unseen }
-        case .replaced:
-            if let work = served.remove(slot) { context.emit(.answerPeer(.replaced, to: work.caller)) }
+        case .storedButUnseen:
+            served.change(slot) { $0.hasUnseen = true }
         case .refused(let refusal):
             guard let work = served.remove(slot) else { return }
             let response: PeerResponse =
@@ -165,7 +163,7 @@ struct Replica {
         // A node to which no client is connected must not delay the writes of others either.
         context.countRequest()
         let isDurable: Bool = context.configuration.isDurable
-        let stored: PeerResponse = work.unseen.map { .storedButUnseen($0) } ?? .stored(durable: isDurable)
+        let stored: PeerResponse = work.hasUnseen ? .storedButUnseen : .stored(durable: isDurable)
         context.emit(.answerPeer(failure == nil ? stored : .failed, to: work.caller))
     }
 }

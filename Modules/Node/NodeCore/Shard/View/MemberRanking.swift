@@ -25,6 +25,11 @@ enum MemberRanking {
             ?? first(of: isSloppy ? plan.distantHolders - tried : [], in: plan, at: now, isSilent: isSilent)
     }
 
+    /// Returns the position of the owner that coordinates the writes of a partition while all answer.
+    static func firstOwner(in plan: ReplicaPlan, at now: Instant) -> Int? {
+        plan.view.distances.far.isEmpty ? 0 : first(of: plan.map.owners, in: plan, at: now)
+    }
+
     /// Returns the owners and holders that can be reached, in the order in which they would coordinate a write.
     static func replicas(in plan: ReplicaPlan) -> [NodeID] {
         var (rest, nodes): (PositionSet, [NodeID]) = (plan.map.replicas & plan.map.reachable, [])

@@ -35,6 +35,12 @@ struct ReplicaPlan {
     /// Whether only the members of this node's site count.
     var isLocal: Bool { !distant.isEmpty }
 
+    /// Whether most owners and most holders can be reached.
+    var hasMajority: Bool {
+        2 * (map.owners & map.reachable).count > map.owners.count
+            && 2 * (map.holders & map.reachable).count > map.holders.count
+    }
+
     /// The owners and holders of all sites.
     var wholeMap: ReplicaMap { ReplicaMap(of: replicas, without: [], reachable: map.reachable) }
 

@@ -1,0 +1,68 @@
+import Causality
+import Coordinator
+import PlantedBugs
+import StateMachines
+import Storage
+
+/// The read with which a write begins if its coordinator's copy may not be enough.
+struct FirstRead {
+    /// What the read has found.
+    struct Result {
+        /// The merged answers, unless the coordinator's own copy has all of them.
+        var news: Object?
+        /// The number of holders that have answered, if only that their copies are damaged.
+        var holders: Int
+        /// Why the read has failed, if too few have answered.
+        var failure: KeyFailure?
+    }
+
+    /// R: a majority, or W if that is less.
+    private let size: QuorumSize
+    /// The number of holders that this is.
+    private let count: Int
+    /// Whether it takes what it can get, because the write may do without a quorum and has none within reach.
+    private let isSloppy: Bool
+
+    init(before put: ReceivedPut, under plan: ReplicaPlan, _ configuration: ShardConfiguration) {
+        let (write, owners): (QuorumSize, Int) = (put.size(configuration), plan.map.owners.count)
+        size = 2 * write.resolved(owners: owners) > owners ? .quorum : write
+        count = size.resolved(owners: owners)
+        isSloppy = put.options.sloppy && (plan.isLocal || !plan.hasMajority)
+    }
+
+    /// Returns whether a write has to read first. `isInDoubt` is the coordinator's ``Doubt``.
+    static func isNeeded(
+        for assignment: Assignment, isInDoubt: @autoclosure () -> Bool, _ configuration: ShardConfiguration
+    ) -> Bool {
+        let (put, plan): (ReceivedPut, ReplicaPlan) = (assignment.put, assignment.plan)
+        // The writes of another site reach the replicas in any order, so reports would be common in a healthy cluster.
+        if plan.isLocal { return put.replacesUnseen && !PlantedBug.localWriteReadsNothing.isPlanted }
+        guard put.replacesUnseen else {
+            // Another holder on this side of a cut may know of an atomic write.
+            return !plan.hasMajority && (plan.map.holders & plan.map.reachable).count > 1 && !put.isOfGroup
+        }
+        guard isInDoubt(), !put.isOfGroup else { return false }
+        guard plan.isHolder(assignment.own) else { return true }
+        return put.size(configuration).resolved(owners: plan.map.owners.count) > 1
+    }
+
+    /// Returns the read. A sloppy write can do without it, and so gives it only a part of its time.
+    func read(before put: ReceivedPut, under plan: ReplicaPlan, as slot: SlotID, _ context: borrowing ShardContext)
+        -> Read
+    {
+        var request: GetRequest = GetRequest(key: put.key, options: RequestOptions(read: size, sloppy: isSloppy))
+        request.options.readsLocally = plan.isLocal
+        let delay: Int64 = context.configuration.fallbackDelay
+        let patience: Int64 = min(
+            context.now.nanoseconds(to: put.deadline) / 2,
+            delay + (plan.isLocal ? delay : plan.roundTrip(to: plan.map.holders & plan.map.reachable)))
+        let deadline: Instant = put.options.sloppy ? context.now.advanced(byNanoseconds: patience) : put.deadline
+        return Read(request, for: .firstRead(slot, put.caller), began: context.now, deadline: deadline)
+    }
+
+    /// Returns whether the write knows all that its quorum had, and so needs no reports.
+    func informs(_ result: Result) -> Bool { result.failure == nil && !isSloppy }
+
+    /// Returns whether too few holders have answered at all.
+    func lacksQuorum(_ result: Result) -> Bool { result.failure != nil && result.holders < count }
+}
