@@ -38,7 +38,7 @@ struct KeyWrite {
                 guard try await isAtomic(put, with: client) else {
                     return WriteReport(key: key, context: try await client.perform(put).context.text, atomic: nil)
                 }
-                let written: WriteResult = try await client.performAtomically(put, timeToLive: timeToLive)
+                let written: WriteResult = try await client.performAtomically(put)
                 return WriteReport(key: key, context: written.context.text, atomic: true)
             }
         } catch {

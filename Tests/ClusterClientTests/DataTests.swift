@@ -77,10 +77,12 @@ import WireFormat
         let node = try await FakeNode.start(.written(dot: dot, object: nil))
         let seen = CausalContext([Dot(actor: other, counter: 1)])
         try await withClient(of: node.endpoint) { client in
-            let written = try await client.put(
-                ByteBuffer(string: "v"), for: key, contentType: "text/plain", seeing: .seen(seen),
-                precondition: .absent, timeToLive: .milliseconds(1500),
+            var plain = PutRequest(
+                key: key, content: .value(ByteBuffer(string: "v"), contentType: "text/plain"), seeing: .seen(seen),
+                precondition: .absent, expiry: .after(milliseconds: 1500),
                 options: RequestOptions(write: .all, sloppy: false, timeout: 20_000_000_000))
+            plain.isPlain = true
+            let written = try await client.perform(plain)
             #expect(written.dot == dot)
             #expect(written.seen == .seen(CausalContext([dot, Dot(actor: other, counter: 1)])))
         }
@@ -97,6 +99,26 @@ import WireFormat
                     key: key, content: .value(ByteBuffer(string: "v"), contentType: "text/plain"), seeing: .seen(seen),
                     precondition: .absent, expiry: .after(milliseconds: 1500),
                     options: RequestOptions(write: .all, sloppy: false)))
+        await node.stop()
+    }
+
+    @Test func `a write with a precondition is atomic, or is refused`() async throws {
+        let node = try await FakeNode.start(.written(dot: Dot(actor: actor, counter: 1), object: nil))
+        try await withClient(of: node.endpoint) { client in
+            try await client.put(key, for: key, precondition: .absent, timeToLive: .seconds(1))
+            try await client.delete(key, precondition: .present)
+            await #expect(throws: ClientFailure.self) {
+                try await client.delete(key, precondition: .present, options: RequestOptions(write: .all))
+            }
+            await #expect(throws: ClientFailure.self) {
+                try await client.delete(key, seeing: .seen(CausalContext()), precondition: .present)
+            }
+        }
+        let sent = node.requests.map { request -> AtomicOperation? in
+            if case .atomic(let command) = KeyRequest(request) { command.operation } else { nil }
+        }
+        let put = AtomicOperation(.set(key, contentType: "", .after(milliseconds: 1000)), if: .absent, siblings: .all)
+        #expect(sent == [put, AtomicOperation(.delete, if: .present, siblings: .all)])
         await node.stop()
     }
 

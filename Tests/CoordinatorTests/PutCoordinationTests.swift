@@ -100,6 +100,12 @@ import Testing
         #expect(put.acknowledge(2, isDurable: true) == PutStep(reply: .written, isFinished: true))
     }
 
+    @Test func `after a report, a fallback does not complete the quorum`() {
+        var put = coordination(World(fallbacks: 1, unreachable: [2]))
+        _ = (put.begin(), put.prepared(), put.acknowledge(0, isDurable: true), put.report(1))
+        #expect(put.acknowledge(3, isDurable: true).reply == .unavailable(required: 2, available: 1, .unknown))
+    }
+
     @Test func `a put that requires a majority counts no fallback`() {
         var put = coordination(World(fallbacks: 2, unreachable: [0, 1]), own: 2)
         _ = put.begin()

@@ -45,7 +45,7 @@ public struct RedisAPIConfiguration: Sendable {
             inputByteLimit = max(inputByteLimit, databases.queueBytes)
         }
     }
-    /// Whether every write is an atomic operation that never gives way, and every read is strict.
+    /// Whether every write is an atomic operation, and every read is strict.
     package var isStrict = false
     /// Whether any transaction may have several keys, and is then atomic only for each.
     package var runsTransactionsPerKey = false

@@ -38,11 +38,12 @@ extension KeyValueStore {
         while true {
             let read = try await get(key, options: remainingOptions())
             let value = try merge(read.distinctValues)
-            // The precondition only spares siblings, so it need not be atomic.
-            let write: PutRequest = PutRequest(
+            var write: PutRequest = PutRequest(
                 key: key, content: value.map { .value($0, contentType: contentType) } ?? .tombstone, seeing: read.seen,
                 precondition: .unchanged(since: read.context.context),
                 expiry: value == nil ? .never : try Expiry(timeToLive: timeToLive), options: remainingOptions())
+            // The precondition only spares siblings, so it need not be atomic.
+            write.isPlain = true
             do throws(ClientFailure) {
                 _ = try await perform(write)
                 return value

@@ -73,9 +73,9 @@ extension KeyValueStore {
         precondition: Precondition = .none, timeToLive: Duration? = nil, options: RequestOptions = RequestOptions()
     ) async throws(ClientFailure) -> WriteResult {
         try await perform(
-            checking: PutRequest(
+            PutRequest(
                 key: key, content: .value(value, contentType: contentType), seeing: seen, precondition: precondition,
-                expiry: Expiry(timeToLive: timeToLive), options: options), timeToLive: timeToLive)
+                expiry: Expiry(timeToLive: timeToLive), options: options))
     }
 
     /// Deletes a key. Succeeds even if the key does not exist. Parameters and failures are those of a put.
@@ -85,7 +85,7 @@ extension KeyValueStore {
         options: RequestOptions = RequestOptions()
     ) async throws(ClientFailure) -> WriteResult {
         try await perform(
-            checking: PutRequest(
+            PutRequest(
                 key: key, content: .tombstone, seeing: seen, precondition: precondition, options: options))
     }
 }

@@ -22,6 +22,7 @@ extension ToystoreClient: KeyValueStore {
     /// ``ClientConfiguration/writeRetries`` allows.
     public func perform(_ request: PutRequest) async throws(ClientFailure) -> WriteResult {
         try request.check()
+        if let result = try await performIfConditional(request) { return result }
         let deadline = deadline(of: request.options)
         var request = request
         if configuration.readsBeforePlainWrites, request.seeing == .everythingHere, request.precondition == .none {

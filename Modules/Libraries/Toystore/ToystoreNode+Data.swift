@@ -28,6 +28,7 @@ extension ToystoreNode {
     /// whether it may be repeated.
     public func perform(_ request: PutRequest) async throws(ClientFailure) -> WriteResult {
         try request.check()
+        if let result = try await performIfConditional(request) { return result }
         switch try await response(to: admit(KeyRequest(.put(request)))) {
         case .written(let dot, _), .returned(_, _, let dot?): return WriteResult(dot, of: request)
         case .failed(let failure): throw .failed(RequestFailure(failure))

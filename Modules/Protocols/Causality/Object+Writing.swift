@@ -72,10 +72,12 @@ extension Object {
     /// Returns whether this copy knows a write that the object of a write without a context lacks. O(n + m).
     ///
     /// Replaced writes count, because a third copy may still have them as siblings. Later writes of the same
-    /// coordinator, which have overtaken this one, do not.
-    package func hasWrites(unseenBy write: Object) -> Bool {
+    /// coordinator, which have overtaken this one, do not. Neither do the siblings that are `isHarmless`.
+    package func hasWrites(unseenBy write: Object, isHarmless: (Sibling) -> Bool = { _ in false }) -> Bool {
         guard !write.context.descends(from: context), let dot = write.replacingWrite?.dot else { return false }
-        return !write.context.descends(from: context.ending(with: dot))
+        var seen: CausalContext = write.context
+        for sibling in siblings where isHarmless(sibling) { seen.insert(sibling.dot) }
+        return !seen.descends(from: context.ending(with: dot))
     }
 
     /// Returns the visible copy without the siblings that another one knows, for a quarantine. O(siblings × actors).

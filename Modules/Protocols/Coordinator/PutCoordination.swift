@@ -236,10 +236,11 @@ public struct PutCoordination: Sendable {
         return PositionSet(fallback)
     }
 
-    /// The replicas that have acknowledged, and those whose fallback has.
+    /// The replicas that have acknowledged, and those whose fallback has. After a report, the write is known to leave
+    /// something that a fallback cannot vouch for.
     private var represented: PositionSet {
         var all = acknowledged
-        for (replica, fallback) in replacements where acknowledged.contains(fallback) {
+        for (replica, fallback) in replacements where reported.isEmpty && acknowledged.contains(fallback) {
             all.insert(replica)
         }
         return all

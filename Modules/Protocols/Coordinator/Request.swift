@@ -63,8 +63,7 @@ public struct PutRequest: Equatable, Sendable {
     public var content: Sibling.Content
     /// The writes that the client has seen: everything that W replicas have, or only those of a context.
     public var seeing: WriteContext
-    /// The condition under which the coordinator applies the write. Only that node checks it, so in a failure two
-    /// writes can both pass, and become siblings. The short forms `put` and `delete` check theirs atomically.
+    /// The condition under which the write is applied. The Swift client and an embedded node check it atomically.
     public var precondition: Precondition
     /// The time at which the value expires.
     public var expiry: Expiry
@@ -72,6 +71,9 @@ public struct PutRequest: Equatable, Sendable {
     public var returnsObject: Bool
     /// W, PW, DW, sloppy or strict, and the timeout.
     public var options: RequestOptions
+    /// Whether only the coordinator checks the precondition, as with `atomic=false` in HTTP. The write then needs no
+    /// majority, but in a failure two writes can both pass, and become siblings.
+    public var isPlain: Bool = false
 
     /// An atomic operation that passes through a program's hands. Only conversions look at it.
     var carried: AtomicOperation?

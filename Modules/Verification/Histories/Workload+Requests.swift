@@ -118,13 +118,12 @@ extension Workload {
             return cluster.submit(deletion.first, operation: operation, to: node)
         }
         let content: Sibling.Content = value.map { .value($0, contentType: "text/plain") } ?? .tombstone
-        cluster.submit(
-            .put(
-                PutRequest(
-                    key: history.keys[key].key, content: content, seeing: seeing, precondition: precondition,
-                    expiry: timeToLive == 0 ? .never : .after(milliseconds: timeToLive),
-                    returnsObject: returnsObject, options: options)),
-            operation: operation, to: node)
+        var put: PutRequest = PutRequest(
+            key: history.keys[key].key, content: content, seeing: seeing, precondition: precondition,
+            expiry: timeToLive == 0 ? .never : .after(milliseconds: timeToLive), returnsObject: returnsObject,
+            options: options)
+        put.isPlain = precondition != .none
+        cluster.submit(.put(put), operation: operation, to: node)
     }
 
     /// Draws the precondition of a write, PW and DW, and whether the response has the object.

@@ -97,7 +97,7 @@ struct Rewrite {
         let isWritten = try await bulk.attempt(to: purpose) { (client) async throws(ClientFailure) in
             let current = try await client.perform(read)
             guard replacing || current.values.isEmpty else { return isSent && current.contents == [first.content] }
-            (first.seeing, first.precondition) = (current.seen, replacing ? .none : .absent)
+            (first.seeing, first.precondition, first.isPlain) = (current.seen, replacing ? .none : .absent, true)
             try await send(first, to: client)
             return true
         }

@@ -81,11 +81,13 @@ package struct ImportedKey: Sendable {
         var puts: [PutRequest] = (replacesAll ? live : lacking).enumerated().map { index, value in
             // The coordinator may have a write of an earlier attempt that the read has not seen.
             let precondition: Precondition = index == 0 && read.values.isEmpty ? .absent : .none
-            return PutRequest(
+            var put: PutRequest = PutRequest(
                 key: key, content: value.content,
                 seeing: index == 0 && replacesAll ? read.seen : .seen(CausalContext()),
                 precondition: precondition, expiry: value.expiresMilliseconds.map { .at(milliseconds: $0) } ?? .never,
                 options: options)
+            put.isPlain = true
+            return put
         }
         if needsDelete {
             puts.append(PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()), options: options))

@@ -170,8 +170,6 @@ export const unchangedSince = ({ values, context }) =>
 /** What a put has in place of a condition to replace nothing. */
 export const asSibling = { context: "none" };
 
-// The result of a write with a condition says whether it was `atomic`.
-
 export const put = (key, condition, { value, contentType, ttl, expires }) =>
   operate(key, { op: "put", ...condition, value: toBase64(value), contentType, ttl, expires });
 

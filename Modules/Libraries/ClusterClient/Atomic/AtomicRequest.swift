@@ -7,6 +7,7 @@ public struct AtomicRequest: Sendable {
     /// What becomes of the value if the condition holds.
     package enum Change: Equatable, Sendable {
         case put(ByteBuffer, contentType: String, timeToLive: Duration?)
+        case set(ByteBuffer, contentType: String, Expiry)
         case delete
         case increment(Int64, timeToLive: Duration?)
     }
@@ -40,6 +41,9 @@ public struct AtomicRequest: Sendable {
         case (.put(let value, let contentType, let timeToLive), _):
             try contentType.checkAsContentType()
             return .set(value, contentType: contentType, try Expiry(timeToLive: timeToLive))
+        case (.set(let value, let contentType, let expiry), _):
+            try contentType.checkAsContentType()
+            return .set(value, contentType: contentType, expiry)
         case (.increment(let amount, let timeToLive), _):
             return .increment(amount, ifNew: try Expiry(timeToLive: timeToLive))
         case (.delete, .present), (.delete, .equals):

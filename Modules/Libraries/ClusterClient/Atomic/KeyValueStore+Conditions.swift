@@ -3,24 +3,25 @@ import Coordinator
 import StateMachines
 
 extension KeyValueStore {
-    /// Performs the write of a short form: atomically if it has a precondition.
-    func perform(checking put: PutRequest, timeToLive: Duration? = nil) async throws(ClientFailure) -> WriteResult {
-        guard put.precondition != .none else { return try await perform(put) }
-        guard put.options.writeQuorums.allSatisfy({ $0.size == .quorum || $0.size == .one }) else {
-            throw .invalid("a write with a precondition is atomic, and waits for a majority: leave out its quorums")
+    /// Performs a write that has to be atomic because of its precondition. Returns `nil` for any other write.
+    package func performIfConditional(_ put: PutRequest) async throws(ClientFailure) -> WriteResult? {
+        guard put.precondition != .none, !put.isPlain, case .plain = WriteRequest(put) else { return nil }
+        do throws(AtomicObstacle) {
+            // A store does not tell its number of replicas, so quorums are judged by the default.
+            _ = try put.isAtomic(wanted: true, owners: 3)
+        } catch .context {
+            throw .invalid("a write with a precondition replaces all values: leave out its context, or set isPlain")
+        } catch {
+            throw .invalid("a write with a precondition waits for a majority: leave out its quorums, or set isPlain")
         }
-        guard (try? put.isAtomic(wanted: true, owners: 1)) != nil else {
-            throw .invalid("an atomic write replaces all values: leave out `seeing`, or make it the precondition")
-        }
-        return try await performAtomically(put, timeToLive: timeToLive)
+        return try await performAtomically(put)
     }
 
     /// Performs a write or a delete as an atomic operation, whose condition is the precondition.
-    package func performAtomically(_ put: PutRequest, timeToLive: Duration?) async throws(ClientFailure) -> WriteResult
-    {
+    package func performAtomically(_ put: PutRequest) async throws(ClientFailure) -> WriteResult {
         let change: AtomicRequest.Change =
             switch put.content {
-            case .value(let bytes, let contentType): .put(bytes, contentType: contentType, timeToLive: timeToLive)
+            case .value(let bytes, let contentType): .set(bytes, contentType: contentType, put.expiry)
             case .tombstone: .delete
             }
         let request: AtomicRequest = AtomicRequest(

@@ -11,7 +11,7 @@ public struct ClientWrite: Sendable {
         case informed(by: Object)
         /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
         case replica(Object)
-        /// The first stage, with a timestamp that is given.
+        /// The first stage of an early expiry, with a timestamp that is given.
         case backdated(HybridTimestamp)
         /// The coordinator of a page's delete removes its copy without a tombstone, in place of the first stage.
         case discard

@@ -198,7 +198,7 @@ public final class ObjectStore {
             for entry in reader.entries(of: token) where entry.hash == hash && !entry.isClosed {
                 reader.changes.noteReaping(of: entry.sequence)
             }
-            writer.reaped.insert(token)
+            writer.reaped.insert(token, at: wall)
             // One record that cannot be read must not end every round.
             try? remover.reap(token: token, hash: hash, check: generation.reapCheck, wall: wall, in: &batch)
         case .replace(let token, let hash, let others):

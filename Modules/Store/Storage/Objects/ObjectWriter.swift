@@ -8,7 +8,12 @@ struct ObjectWriter {
     var epochs: Epochs
     /// See ``ObjectStore/rebuiltCopies``.
     private(set) var rebuiltCopies = 0
-    var reaped: ReapedTokens = ReapedTokens()
+    /// The tokens of the tombstones that were reaped lately. The owners drop one at different times, and repair may
+    /// copy it back to some. These would report a write, so that reads first.
+    var reaped: RecentNumbers = RecentNumbers()
+    /// The tombstones with which this store has lately expired values early, each as its token and timestamp. They are
+    /// no reason for a report, because they hide no write, and no client has asked for them.
+    private var expired: RecentNumbers = RecentNumbers()
     private let reader: ObjectReader
     private let limits: SiblingLimits
     private var clock = HybridLogicalClock()
@@ -51,7 +56,11 @@ struct ObjectWriter {
         guard copy.isKnown || write.recovered != nil else { return .refused(.storage(.damaged)) }
         if write.lacksMajority, object.hasAtomicWrite { return .refused(.needsMajority) }
         guard write.precondition.holds(for: object, at: wall) else { return .refused(.preconditionFailed) }
-        if copy.isNew, write.canReadFirst, !isClosed, reaped.contains(write.token) { return .refused(.reapedLately) }
+        if copy.isNew, write.canReadFirst, reaped.contains(write.token, at: wall), !isClosed,
+            !PlantedBug.reapedKeyIsWrittenUnread.isPlanted
+        {
+            return .refused(.reapedLately)
+        }
         let certainTime = UInt64(reader.shared.endedBy.load(ordering: .relaxed)) * 1000
         if let refusal = (isClosed ? .ofGroups : limits).makeRoom(
             for: write.content, in: &object, seeing: write.seeing, at: wall, certainTime: certainTime)
@@ -73,6 +82,7 @@ struct ObjectWriter {
             case .backdated(let given): given
             case .first, .informed, .replica, .discard: clock.now(wall: wall)
             }
+        if case .backdated = write.stage { expired.insert(write.token ^ timestamp.rawValue, at: wall) }
         let dot = object.write(
             write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
             seeing: write.seeing, as: ActorID(node: epochs.actor, epoch: epoch))
@@ -97,7 +107,10 @@ struct ObjectWriter {
         let (token, key): (UInt64, ByteBuffer) = (write.token, write.key)
         if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
         let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
-        let isStale: Bool = copy.object?.hasWrites(unseenBy: incoming) ?? false
+        let isStale: Bool =
+            copy.object?.hasWrites(unseenBy: incoming) {
+                $0.content == .tombstone && expired.contains(token ^ $0.timestamp.rawValue, at: wall)
+            } ?? false
         let result: PreparedOperation = merge(incoming, with: copy, token: token, key: key, wall: wall, into: &batch)
         guard isStale, case .accepted = result, let dot = incoming.replacingWrite?.dot else { return result }
         return .storedButUnseen(by: dot)

@@ -3,7 +3,7 @@ import Histories
 /// The promises of local quorums, which ``SiteDrill`` and ``SiteScript`` check.
 extension Invariant {
     static let ofSites: [Invariant] = [
-        .sitesReadTheirWrites, .localWritesReplace, .localWritesAreStoredOnce, .concurrentWritesStay,
+        .sitesReadTheirWrites, .localWritesReplace, .localWritesIgnoreOtherSites, .concurrentWritesStay,
         .sitesOutlastCuts, .sitesHaveTheirShares,
     ]
 
@@ -12,8 +12,8 @@ extension Invariant {
         "sitesReadTheirWrites", "a strict local read knows every strict local write that its site has acknowledged")
     static let localWritesReplace: Invariant = Invariant(
         "localWritesReplace", "a strict local write without a context replaces those writes")
-    static let localWritesAreStoredOnce: Invariant = Invariant(
-        "localWritesAreStoredOnce", "a local write has one dot, and no write of another site makes it fail")
+    static let localWritesIgnoreOtherSites: Invariant = Invariant(
+        "localWritesIgnoreOtherSites", "no write of another site makes a local write fail")
     static let concurrentWritesStay: Invariant = Invariant(
         "concurrentWritesStay",
         "a write is replaced only by one whose context covers it, or by one without a context where it had arrived")

@@ -97,7 +97,8 @@ enum ReplacedWriteScript: CaseIterable {
         for request in [put, delete] {
             if case .written = cluster.response(to: request) { try client.expect(oneOf: [], by: .plainWritesReplace) }
         }
-        // The reports have put A in doubt.
+        // The reports have put A in doubt, so it can replace a further value that it has missed.
+        try missValue(client)
         try client.expectSuccess(of: client.write(nil, at: client.a))
         try client.expect(oneOf: [], by: .overwrittenStaysGone)
     }

@@ -30,8 +30,8 @@ final class SiteHistory {
         let context: CausalContext?
         /// What it has to replace without a context.
         fileprivate let replaces: CausalContext
-        /// Whether it has one dot at most. Other writes without a context can be stored twice.
-        fileprivate let isStoredOnce: Bool
+        /// Whether its dot replaces all that it has to, even if its outcome is unknown: it has a context, or reads first.
+        fileprivate let isInformed: Bool
         fileprivate var dots: [Dot] = []
         /// The time after which it cannot take effect.
         fileprivate var ended: Int64 = .max
@@ -41,10 +41,10 @@ final class SiteHistory {
         fileprivate var isReplaced: Bool = false
 
         fileprivate init(
-            _ origin: Origin, value: ByteBuffer?, context: CausalContext?, replaces: CausalContext, isStoredOnce: Bool
+            _ origin: Origin, value: ByteBuffer?, context: CausalContext?, replaces: CausalContext, isInformed: Bool
         ) {
             (self.origin, self.value, self.context) = (origin, value, context)
-            (self.replaces, self.isStoredOnce) = (replaces, isStoredOnce)
+            (self.replaces, self.isInformed) = (replaces, isInformed)
         }
 
         fileprivate var name: String {
@@ -77,7 +77,7 @@ final class SiteHistory {
         let write = Write(
             origin, value: isDelete ? nil : ByteBuffer(string: "write \(writes.count)"), context: context,
             replaces: context ?? settled(for: origin),
-            isStoredOnce: origin.scope != .atomic && (context != nil || origin.scope == .local && hasSites))
+            isInformed: origin.scope != .atomic && (context != nil || origin.scope == .local && hasSites))
         writes.append(write)
         return write
     }
@@ -167,13 +167,13 @@ final class SiteHistory {
         guard !write.dots.contains(dot) else { return }
         write.dots.append(dot)
         if write.isRefused { throw violation(.refusedIsNotWritten, "\(write.name) was refused") }
-        if write.isStoredOnce, write.dots.count > 1 { throw violation(.localWritesAreStoredOnce, write.name) }
+        if write.origin.scope != .atomic, write.dots.count > 1 { throw violation(.dotsUnique, write.name) }
     }
 
     /// Checks that a copy which knows a write shows nothing that this has to replace.
     private func checkReplacements(by write: Write, in object: Object) throws(Violation) {
-        // A usual write without a context may need a second one for that.
-        guard write.context != nil || write.isStoredOnce,
+        // A usual write without a context is not acknowledged if it has missed something.
+        guard write.context != nil || write.isInformed || write.isAcknowledged && write.origin.scope == .usual,
             let old = object.siblings.first(where: { write.replaces.contains($0.dot) && !forgotten.contains($0.dot) })
         else { return }
         throw violation(
@@ -183,7 +183,7 @@ final class SiteHistory {
     /// Returns whether a write may be the reason why a copy that knows these dots has replaced another.
     private func mayReplace(_ write: Write, by other: Write, _ known: CausalContext) -> Bool {
         guard other !== write, !other.isRefused,
-            !other.isStoredOnce || other.dots.allSatisfy(known.contains)
+            other.origin.scope == .atomic || other.dots.allSatisfy(known.contains)
         else { return false }
         if let context = other.context { return write.dots.contains(where: context.contains) }
         let wasRead: Bool = other.origin.scope != .atomic && other.dots.contains { write.context?.contains($0) == true }

@@ -158,7 +158,8 @@ struct SiteScript {
         // So only the third owner, which has the other write, can complete the quorum.
         world.network.cloggedUntil[World.pair(owners[0].index, owners[1].index)] = world.now + 10 * FaultInjector.second
         guard case .written(let dot, _) = cluster.ask(Self.put("local"), of: owners[0].index), dot.counter == 1 else {
-            throw Violation(.localWritesAreStoredOnce, "a write of another site has kept a local one from succeeding")
+            throw Violation(
+                .localWritesIgnoreOtherSites, "a write of another site has kept a local one from succeeding")
         }
     }
 

@@ -154,6 +154,8 @@ struct GetWork {
         switch read.recipient {
         case .caller(let caller), .callerUnlessVoted(let caller, _):
             context.reply(response, toReader: caller)
+        case .repair:
+            break
         case .damagedPut(let slot, _):
             context.refer(.recovered(slot, coordination.merged, failure))
         case .firstRead(let slot, _):
@@ -234,7 +236,7 @@ struct GetWork {
             let wall: UInt64 = read.request.arrival.map { $0 + elapsed } ?? 0
             guard registers.needsProposer(for: result, of: coordination, plan.wholeMap, at: wall) else { return false }
             operation = AtomicOperation(.none, readerTime: wall)
-        case .caller, .callerUnlessVoted, .damagedPut, .firstRead:
+        case .caller, .callerUnlessVoted, .damagedPut, .firstRead, .repair:
             return false
         }
         // The proposer needs only a quorum, and so may miss a plain write that the read has seen.

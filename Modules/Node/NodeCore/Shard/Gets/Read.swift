@@ -25,12 +25,14 @@ enum ReadRecipient {
     case damagedPut(SlotID, Caller)
     /// One of the ``Puts``, which replaces what a quorum has (``FirstRead``).
     case firstRead(SlotID, Caller)
+    /// Nobody: the read only repairs the copy of a coordinator, which has missed a write before that of this caller.
+    case repair(Caller)
 
     /// The sender of the request that needs the result.
     var caller: Caller {
         switch self {
         case .caller(let caller), .callerUnlessVoted(let caller, _), .damagedPut(_, let caller),
-            .firstRead(_, let caller):
+            .firstRead(_, let caller), .repair(let caller):
             caller
         }
     }
@@ -49,6 +51,7 @@ enum ReadRecipient {
     func fail(with failure: KeyFailure, _ context: inout ShardContext) {
         switch self {
         case .caller, .callerUnlessVoted: context.reply(.failed(failure), toReader: caller)
+        case .repair: break
         case .damagedPut(let slot, _): context.refer(.notRecovered(slot, failure))
         case .firstRead(let slot, _): context.refer(.informed(slot, FirstRead.Result(holders: 0, failure: failure)))
         }

@@ -16,18 +16,30 @@ struct FirstRead {
         var failure: KeyFailure?
     }
 
-    /// R: a majority, or W if that is less.
+    /// R: as many holders as the write waits for, but no more than can be reached, unless that is a minority.
     private let size: QuorumSize
     /// The number of holders that this is.
     private let count: Int
     /// Whether it takes what it can get, because the write may do without a quorum and has none within reach.
     private let isSloppy: Bool
+    /// Whether the write cannot do without it.
+    let isRequired: Bool
 
-    init(before put: ReceivedPut, under plan: ReplicaPlan, _ configuration: ShardConfiguration) {
-        let (write, owners): (QuorumSize, Int) = (put.size(configuration), plan.map.owners.count)
-        size = 2 * write.resolved(owners: owners) > owners ? .quorum : write
-        count = size.resolved(owners: owners)
-        isSloppy = put.options.sloppy && (plan.isLocal || !plan.hasMajority)
+    /// - Parameter needsMajority: Whether the key has turned out to have an atomic write.
+    init(before put: ReceivedPut, under plan: ReplicaPlan, needsMajority: Bool, _ configuration: ShardConfiguration) {
+        let majority: Int = QuorumSize.quorum.resolved(owners: plan.map.owners.count)
+        let wanted: Int = max(Self.width(of: put, under: plan, configuration), needsMajority ? majority : 1)
+        count = min(wanted, max((plan.map.owners & plan.map.reachable).count, majority))
+        size = count == majority ? .quorum : .count(UInt8(count))
+        isRequired = needsMajority || !put.options.sloppy
+        isSloppy = !isRequired && (plan.isLocal || !plan.hasMajority)
+    }
+
+    /// Returns the number of replicas for which a write waits.
+    private static func width(of put: ReceivedPut, under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> Int
+    {
+        let requirement: QuorumRequirement = put.requirement(in: plan, configuration)
+        return max(requirement.owners, requirement.primaries, requirement.durable)
     }
 
     /// Returns whether a write has to read first. `isInDoubt` is the coordinator's ``Doubt``.
@@ -43,10 +55,10 @@ struct FirstRead {
         }
         guard isInDoubt(), !put.isOfGroup else { return false }
         guard plan.isHolder(assignment.own) else { return true }
-        return put.size(configuration).resolved(owners: plan.map.owners.count) > 1
+        return width(of: put, under: plan, configuration) > 1
     }
 
-    /// Returns the read. A sloppy write can do without it, and so gives it only a part of its time.
+    /// Returns the read. A write that can do without it gives it only a part of its time.
     func read(before put: ReceivedPut, under plan: ReplicaPlan, as slot: SlotID, _ context: borrowing ShardContext)
         -> Read
     {
@@ -56,7 +68,7 @@ struct FirstRead {
         let patience: Int64 = min(
             context.now.nanoseconds(to: put.deadline) / 2,
             delay + (plan.isLocal ? delay : plan.roundTrip(to: plan.map.holders & plan.map.reachable)))
-        let deadline: Instant = put.options.sloppy ? context.now.advanced(byNanoseconds: patience) : put.deadline
+        let deadline: Instant = isRequired ? put.deadline : context.now.advanced(byNanoseconds: patience)
         return Read(request, for: .firstRead(slot, put.caller), began: context.now, deadline: deadline)
     }
 

@@ -19,6 +19,8 @@ struct PutWork {
     var learned: Object?
     /// Whether it has read first, so that it needs no reports.
     var isInformed: Bool = false
+    /// Whether the own store has refused it for lack of a majority, which a further read has to find.
+    var needsMajority: Bool = false
     /// Whether a replica had a different view of the partition. The write is sent again with the next view.
     var isStale = false
     /// Whether a replica has had no room for the page of a group.
@@ -74,6 +76,17 @@ struct PutWork {
             ? coordination.acknowledge(position, isDurable: isDurable) : coordination.report(position)
     }
 
+    func firstRead(_ configuration: ShardConfiguration) -> FirstRead {
+        FirstRead(before: put, under: plan, needsMajority: needsMajority, configuration)
+    }
+
+    /// Returns the read with which this node learns what it has missed. That helps the other shards too.
+    func readOfMissed(_ context: borrowing ShardContext) -> Read {
+        Read(
+            GetRequest(key: put.key), for: .repair(put.caller), began: context.now,
+            deadline: context.deadline(after: nil))
+    }
+
     /// Returns what the own store gets.
     func localWrite(recovered: Object?, lacksQuorum: Bool = false) -> ClientWrite {
         var write: ClientWrite = put.localWrite(recovered: recovered, under: generation)
@@ -83,15 +96,12 @@ struct PutWork {
         return write
     }
 
-    /// The failure of a write that has needed a majority or a holder, and was not applied.
+    /// The failure of a write that has needed a majority, and was not applied.
     var lackOfMajority: KeyFailure {
-        let (required, present): (Int, PositionSet) = (
-            QuorumSize.quorum.resolved(owners: plan.map.owners.count),
-            plan.hasMajority ? plan.map.holders & PositionSet(own) : plan.map.holders & plan.map.reachable
-        )
+        let required: Int = QuorumSize.quorum.resolved(owners: plan.map.owners.count)
         return .unavailable(
-            required: required, available: min(present.count, required - 1),
-            missing: plan.members(at: plan.map.replicas - present), outcome: .notApplied)
+            required: required, available: min((plan.map.holders & plan.map.reachable).count, required - 1),
+            missing: plan.members(at: plan.map.replicas - plan.map.reachable), outcome: .notApplied)
     }
 
     /// Returns the read of the other replicas for a write whose own copy is damaged. That copy has counted for usual

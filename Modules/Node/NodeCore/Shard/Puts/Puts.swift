@@ -59,7 +59,7 @@ struct Puts {
                 for: assignment, isInDoubt: doubt.holds(for: assignment.plan, own: assignment.own, at: now),
                 context.configuration)
         {
-            return readFirst(assignment, as: slot, &context)
+            return readFirst(slot, &context)
         }
         if put.deletesPage, context.view.discardsPages, !PlantedBug.deadPageLeavesTombstone.isPlanted {
             write.stage = .discard
@@ -68,18 +68,29 @@ struct Puts {
         context.reportIfNotOwner(put.token)
     }
 
-    private func readFirst(_ assignment: Assignment, as slot: SlotID, _ context: inout ShardContext) {
-        let (put, plan): (ReceivedPut, ReplicaPlan) = (assignment.put, assignment.plan)
-        let read: FirstRead = FirstRead(before: put, under: plan, context.configuration)
-        context.refer(.read(read.read(before: put, under: plan, as: slot, context)))
+    private func readFirst(_ slot: SlotID, _ context: inout ShardContext) {
+        guard let work = works[slot] else { return }
+        let read: Read = work.firstRead(context.configuration).read(
+            before: work.put, under: work.plan, as: slot, context)
+        context.refer(.read(read))
+    }
+
+    /// Has a write read first that its store has refused. It gets a new call ID, because the store may still report the
+    /// commit of that batch.
+    private mutating func readAfterRefusal(_ slot: SlotID, _ context: inout ShardContext) {
+        guard let work = works.remove(slot) else { return }
+        guard let next = works.insert(work, alarm: context.fallbackTime(before: work.put.deadline)) else {
+            return context.fail(work.put, with: context.busy)
+        }
+        readFirst(next, &context)
     }
 
     /// Passes a write to the local store, after its first read.
     mutating func store(_ slot: SlotID, after result: FirstRead.Result, _ context: inout ShardContext) {
         guard let work = works[slot] else { return }
         let (put, plan): (ReceivedPut, ReplicaPlan) = (work.put, work.plan)
-        let read: FirstRead = FirstRead(before: put, under: plan, context.configuration)
-        if let failure = result.failure, !put.options.sloppy, plan.isLocal || read.lacksQuorum(result) {
+        let read: FirstRead = work.firstRead(context.configuration)
+        if let failure = result.failure, read.isRequired, plan.isLocal || read.lacksQuorum(result) {
             return abandon(slot, with: failure, &context)
         }
         // Its tombstone would replace nothing, and stand beside the value.
@@ -144,10 +155,11 @@ struct Puts {
             // The local copy is damaged, so read those of the other replicas first.
             return context.refer(.read(work.readOfOthers(as: slot, context)))
         case .reapedLately:
-            // The store may still report the commit of that batch, which the new call ID must not match.
-            works.remove(slot)
-            guard let next = works.insert(work, alarm: context.fallbackTime(before: put.deadline)) else { return }
-            return readFirst(work.assignment, as: next, &context)
+            return readAfterRefusal(slot, &context)
+        case .needsMajority where work.plan.hasMajority && !work.needsMajority:
+            // The others may only be slow.
+            works.change(slot) { $0.needsMajority = true }
+            return readAfterRefusal(slot, &context)
         case .needsMajority:
             return abandon(slot, with: work.lackOfMajority, &context)
         case .preconditionFailed, .overLimit:
@@ -320,13 +332,19 @@ struct Puts {
     private mutating func advance(_ slot: SlotID, _ context: inout ShardContext, _ event: (inout PutWork) -> PutStep) {
         guard let step = works.change(slot, event), !step.isEmpty else { return }
         works.change(slot) { $0.emitMessages(step, as: slot, &context) }
-        let ended: (put: ReceivedPut, response: KeyResponse, isStale: Bool)? = step.reply.flatMap { outcome in
-            works.read(slot) { ($0.put, $0.response(to: outcome), outcome != .written && $0.coordination.isReported) }
+        let ended: (put: ReceivedPut, response: KeyResponse, missed: Read?)? = step.reply.flatMap { outcome in
+            works.read(slot) { work in
+                let isStale: Bool = outcome != .written && work.coordination.isReported
+                return (work.put, work.response(to: outcome), isStale ? work.readOfMissed(context) : nil)
+            }
         }
         if step.isFinished { works.remove(slot) }
         guard let ended else { return }
-        if ended.isStale { doubt.noteMissedWrite(at: context.now) }
-        if ended.isStale, PlantedBug.reportedWriteIsRepeated.isPlanted { return context.refer(.route(ended.put)) }
+        if let missed = ended.missed {
+            doubt.noteMissedWrite(at: context.now)
+            if PlantedBug.reportedWriteIsRepeated.isPlanted { return context.refer(.route(ended.put)) }
+            context.refer(.read(missed))
+        }
         context.countRequest()
         context.reply(ended.response, to: ended.put)
     }
