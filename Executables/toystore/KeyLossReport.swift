@@ -46,7 +46,7 @@ struct KeyLossReport: Encodable {
     /// The way out, if there is a loss that was not given up.
     var way: String? {
         guard !givenUp, hasRecords || !lostPartitions.isEmpty else { return nil }
-        return "Restore plain keys from the archive or a backup, or write them again. "
+        return "Restore plain keys from the archive or a backup\(hasRecords ? ", or write damaged ones again" : ""). "
             + "Then give up the rest with toystore repair --accept-loss."
     }
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: release
-# Three of six members are removed with the last copies of a queue and of some shards. These fail, the check fails and
-# the archive stands still, until an operator has restored them and accepted the rest.
+# Three of six members are removed with the last copies of a queue, some shards and some keys. These fail, the check
+# fails and the archive stands still, until an operator has restored them and accepted the rest.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 # shellcheck source=Tests/BlackBox/lib/three-kinds.sh
@@ -33,14 +33,27 @@ if grep -qE '^(shard|the catalogue) .*(orders|definitions)' out; then
     dynamo "$left" Scan '{"TableName": "orders"}' >scanned 2>&1 && fail "a table that has lost a shard reads as whole" scanned
 fi
 refused 3 'lost with removed members' "$toystore" backup nightly
+curl -s -m 60 -o /dev/null -w '%{http_code} %{url}\n' "$(url "$left" '/v1/kv/plain[1-100]?r=all')" >codes
+grep -vE '^(200|503) ' codes && fail "a lost key reads as absent"
+gone=$(grep -m 1 '^503 ' codes | grep -oE 'plain[0-9]+') || fail "no plain key is lost" codes
+way_out='lost with removed members.*toystore repair --accept-loss'
+for command in "GET $gone" "SET $gone new" "SET $gone new NX" "INCR $gone" 'KEYS *'; do
+    prints "^-REFUSED.*$way_out" resp $((ports[left] + 2)) "$command"
+done
+for path in '/v1/keys?order=key' /v1/changes; do prints "$way_out" curl -s -m 60 "$(url "$left" "$path")"; done
+refused 3 "$way_out" "$toystore" keys
+refused 3 "$way_out" "$toystore" export all.jsonl
+refused 1 'partition [0-9]+ is lost' "$toystore" export rest.jsonl --skip-lost
+(($(grep -c '"values"' rest.jsonl) == $(grep -c '^200 ' codes))) || fail "the export lacks keys that are left" rest.jsonl
 (($(find archive/points -type f | wc -l) == points)) || fail "the archive has a point of the damaged cluster"
 echo "what was lost with three members does not pass for whole or empty"
 
 succeeds "$toystore" restore archive --atomic-db 0 --replace
 succeeds "$toystore" restore archive --table orders --replace --accept-loss
-succeeds "$toystore" restore archive --as-writes ''
+for _ in 1 2; do succeeds "$toystore" restore archive --as-writes ''; done
 succeeds "$toystore" repair --accept-loss
 eventually has_all "$left" 100 100 100
+prints "^value${gone#plain}\$" "$toystore" get "$gone"
 # If the archive's logbook was lost too, the check asks for an adoption once the archiver has tried the place again.
 asks_or_goes_on() {
     "$toystore" status --check >checked 2>&1

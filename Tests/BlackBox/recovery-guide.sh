@@ -156,6 +156,8 @@ eventually "$toystore" remove "${lost[@]/#/n}" --force last-copy
 settle
 meaning[PLACE]=$folder/archive
 typed 1 'repair --lost'
+rm keys.jsonl
+typed 1 'export keys.jsonl --skip-lost'
 typed 0 'restore PLACE --atomic-db N --replace'
 typed 0 'restore PLACE --table NAME --replace' --accept-loss
 typed 0 "restore PLACE --as-writes ''"

@@ -31,7 +31,7 @@ struct Export: Verb {
     @Option(help: "Only keys that begin with this.") var prefix = ""
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Continue the export in the file, if there is one. A finished one stays as it is.") var resume = false
-    @Flag(help: "Leave out the keys that are damaged at too many owners, name them, and exit with 1.")
+    @Flag(help: "Leave out lost partitions and keys that are damaged at too many owners, name them, and exit with 1.")
     var skipLost: Bool = false
     @Option(
         help: ArgumentHelp(
@@ -120,6 +120,7 @@ struct Export: Verb {
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
             var export = KeyExport(bulk: bulk, prefix: prefix, options: read.options)
             if skipLost {
+                export.skipsLostPartitions = true
                 export.findDamagedKey = { [cluster] token in
                     let loss = try? await cluster.withMembers(on: console, to: "look for lost data") {
                         try await KeyLoss(through: $0)
@@ -129,7 +130,7 @@ struct Export: Verb {
             }
             let found: KeyExport.Outcome = try await export.write(to: file, kind, resuming: resume, on: console)
             report.exported = found.count
-            skipped = found.skipped.map { "\($0) is damaged" }
+            skipped = found.skipped
             if found.wasComplete { report.wasComplete = true }
             if found.isClusterUnchecked { report.clusterIsUnchecked = true }
             if !found.missingMembers.isEmpty { report.missingMembers = found.missingMembers }

@@ -57,7 +57,7 @@ extension ClientFailure {
         case .failed(.preconditionFailed), .failed(.invalid), .invalid:
             "See toystore help."
         case .failed(.storage):
-            "Check the node's log and disk."
+            "See toystore status, and check the node's log and disk."
         }
     }
 

@@ -35,9 +35,15 @@ struct Rewrite {
     }
 
     mutating func write(_ entries: [TransferEntry]) async throws {
-        let wanted = entries.filter {
+        var wanted = entries.filter {
             $0.key.readableBytesView.starts(with: prefix.readableBytesView) && !$0.object.isDeleted(at: time)
         }.map { renamed($0) }
+        if newPrefix == nil, !replaces, let lost = links.flatMap(LostKeys.init) {
+            let missing: [TransferEntry] = wanted.filter { lost.contains($0.key) }
+            try await lost.restore(missing)
+            wanted.removeAll { lost.contains($0.key) }
+            written += missing.count
+        }
         let count = try await withThrowingTaskGroup(of: Bool.self) { group in
             var count = 0
             for (index, entry) in wanted.enumerated() {

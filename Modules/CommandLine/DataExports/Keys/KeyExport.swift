@@ -19,7 +19,7 @@ package struct KeyExport: Sendable {
         package var isClusterUnchecked: Bool = false
         /// The members that have not listed their keys, which a quorum of others has done.
         package var missingMembers: [String] = []
-        /// The damaged keys that this run has left out.
+        /// What this run has left out, in a sentence each.
         package var skipped: [String] = []
     }
 
@@ -28,6 +28,8 @@ package struct KeyExport: Sendable {
     package let options: RequestOptions
     /// Returns the title of the key with a token if it is damaged, so that the export goes on without it.
     package var findDamagedKey: @Sendable (UInt64) async -> String? = { _ in nil }
+    /// Whether the export goes on without the partitions that were lost with removed members.
+    package var skipsLostPartitions: Bool = false
 
     package init(bulk: BulkClient, prefix: ByteBuffer, options: RequestOptions) {
         self.bulk = bulk
@@ -66,7 +68,7 @@ package struct KeyExport: Sendable {
             prefixBase64: Data(prefix.readableBytesView))
     }
 
-    /// Writes all pages from a cursor on. A page ends before a damaged key, so the next one fails at its token.
+    /// Writes all pages from a cursor on. A page ends before what is damaged or lost, so the next one fails there.
     private func export(
         from first: UInt64, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
     )
@@ -77,11 +79,25 @@ package struct KeyExport: Sendable {
             do throws(CommandFailure) {
                 return try await exportPages(from: &cursor, to: target, on: console, counting: &outcome)
             } catch {
-                guard cursor < .max, let title = await findDamagedKey(cursor) else { throw error }
-                outcome.skipped.append(title)
-                cursor += 1
+                guard let (gap, last) = await findGap(at: cursor) else { throw error }
+                outcome.skipped.append(gap)
+                guard last < .max else {
+                    return try target.write(ExportLine(checkpoint: .init(keys: outcome.count, next: nil)).jsonLine)
+                }
+                cursor = last + 1
             }
         }
+    }
+
+    /// Returns what the export may leave out at a token, and the last token of that.
+    private func findGap(at token: UInt64) async -> (sentence: String, last: UInt64)? {
+        if skipsLostPartitions, let ring = try? await bulk.describeCluster().makeRing(),
+            case let partition = ring.tokenSpace.partition(of: token), ring.lostPartitions?.contains(partition) == true
+        {
+            return ("partition \(partition.index) is lost", ring.tokens(of: partition).upperBound)
+        }
+        guard token < .max, let title = await findDamagedKey(token) else { return nil }
+        return ("\(title) is damaged", token)
     }
 
     /// Writes pages, and moves the cursor behind each.

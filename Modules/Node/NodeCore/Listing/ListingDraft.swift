@@ -70,6 +70,12 @@ struct ScanTally {
         var isDamage: Bool = false
         /// The key of that record, if it is known.
         var key: ByteBuffer?
+        /// The partition of the token, if it is lost.
+        var lost: PartitionID?
+
+        static func loss(of partition: PartitionID, from token: UInt64) -> Gap {
+            Gap(token: token, required: 0, available: 0, missing: [], lost: partition)
+        }
     }
 
     private let ring: HashRing

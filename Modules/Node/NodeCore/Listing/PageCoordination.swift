@@ -157,6 +157,7 @@ struct PageCoordination<Draft: ListingDraft> {
     }
 
     private func failure(_ gap: ScanTally.Gap) -> RequestFailure {
+        if let lost = gap.lost { return .loss(of: lost) }
         if gap.isDamage {
             let names = gap.missing.map(\.name).joined(separator: ", ")
             let skip = draft.advice(skipping: gap)

@@ -70,9 +70,12 @@ struct PageDraft: ListingDraft {
 
     var gap: ScanTally.Gap? {
         var first: ScanTally.Gap?
+        let lost: PartitionID? = view.firstLoss(
+            among: partitions.lazy.map { PartitionID(index: $0) }, forPrefix: request.prefix)
         for index in partitions where first == nil {
-            let tokens = ring.tokens(of: PartitionID(index: index))
-            first = tally.shortfall(at: max(request.cursor, tokens.lowerBound), without: [])
+            let partition: PartitionID = PartitionID(index: index)
+            let token: UInt64 = max(request.cursor, ring.tokens(of: partition).lowerBound)
+            first = partition == lost ? .loss(of: partition, from: token) : tally.shortfall(at: token, without: [])
         }
         let damaged = Dictionary(grouping: unreadable) { $0.token }
         for (token, copies) in damaged.sorted(by: { $0.key < $1.key }) where (request.cursor...last).contains(token) {

@@ -58,6 +58,9 @@ struct RangeDraft: ListingDraft {
     }
 
     var gap: ScanTally.Gap? {
+        if let lost = view.firstLoss(among: view.ring.partitions, forPrefix: request.prefix) {
+            return .loss(of: lost, from: view.ring.tokens(of: lost).lowerBound)
+        }
         for partition in view.ring.partitions {
             if let gap = tally.shortfall(at: view.ring.tokens(of: partition).lowerBound, without: []) { return gap }
         }

@@ -45,6 +45,7 @@ struct FeedRound {
 
     /// The answer if the feed cannot go on, whatever its keys are.
     var refusal: QueryAnswer? {
+        if let loss { return .failed(loss) }
         let silent: [Int] = silent
         guard 2 * silent.count < pages.count else {
             let missing: [MissingMember] = silent.prefix(KeyPage.missingLimit).map(view.ring.missingMember)
@@ -66,6 +67,12 @@ struct FeedRound {
             departures(since: cursor) > 0
                 ? "members have gone since the cursor was taken, and deleted keys may have been reaped"
                 : "keys were deleted and reaped since the cursor was taken: --feed-history sets how long they stay")
+    }
+
+    /// The failure if the feed covers a lost partition, whose last changes no member can report.
+    private var loss: KeyFailure? {
+        guard !request.isExact else { return view.loss(of: request.prefix) }
+        return view.firstLoss(among: view.ring.partitions, forPrefix: request.prefix).map { KeyFailure(.loss(of: $0)) }
     }
 
     /// The keys that have to be read, at most the limit of the page. The members take turns, so that each advances.

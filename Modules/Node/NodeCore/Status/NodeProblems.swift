@@ -59,8 +59,8 @@ struct NodeProblems {
         guard let lost = cluster.view.ring.lostPartitions else { return nil }
         return HealthProblem(
             .damage,
-            "the data of \(Wording.count(lost.count, "partition")) was lost with removed members, and no restore points are "
-                + "made: toystore repair --lost names what is affected; restore the archive or a backup if you have one, "
+            "the data of \(Wording.count(lost.count, "partition")) was lost with removed members, so requests for it fail, "
+                + "and no restore points are made: toystore repair --lost names what is affected; restore the archive or a backup if you have one, "
                 + "and give up the rest with toystore repair --accept-loss")
     }
 

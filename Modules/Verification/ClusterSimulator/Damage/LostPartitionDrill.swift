@@ -1,3 +1,4 @@
+import Coordinator
 import Histories
 import NodeCore
 import RedisCommands
@@ -6,7 +7,8 @@ import RowGroups
 import StateMachines
 
 /// All holders of a database fail for good, and an operator forces their removal. The database has to fail until it is
-/// cleared or the loss is accepted, and the members have to report the loss until then.
+/// cleared or the loss is accepted. Until it is accepted, the members have to report it, and the plain keys of the
+/// database's partition have to fail.
 struct LostPartitionDrill {
     private static let database: ByteBuffer = DatabaseStep.groups[0]
 
@@ -24,7 +26,9 @@ struct LostPartitionDrill {
         do throws(Violation) {
             try cluster.start(nodeCount: 6)
             try expect("SET a b", toFail: false)
-            try removeHolders()
+            let head: ScriptedKey = ScriptedKey(headOf: String(buffer: Self.database), in: cluster.scripted)
+            let key: ByteBuffer = plainKey(in: head.partition)
+            try remove(head.owners)
             try expectReports(true)
             for line in ["GET a", "SET c d", "GET a"] { try expect(line, toFail: true) }
             if clearsDatabase {
@@ -32,10 +36,12 @@ struct LostPartitionDrill {
                 try expect("GET a", toFail: false)
                 try expectReports(true)
             }
+            try expectRequests(for: key, toFail: true)
             world.operate(.acceptPartitions, at: world.hosts[world.running[0]])
             cluster.run(for: 10)
             try expectReports(false)
             for line in ["GET a", "SET a b"] { try expect(line, toFail: false) }
+            try expectRequests(for: key, toFail: false)
             return nil
         } catch {
             var violation = error
@@ -44,8 +50,13 @@ struct LostPartitionDrill {
         }
     }
 
-    private func removeHolders() throws(Violation) {
-        let holders: [SimulatedHost] = ScriptedKey(headOf: String(buffer: Self.database), in: cluster.scripted).owners
+    private func plainKey(in partition: PartitionID) -> ByteBuffer {
+        var number: Int = 0
+        while ScriptedKey("key-\(number)", in: cluster.scripted).partition != partition { number += 1 }
+        return ByteBuffer(string: "key-\(number)")
+    }
+
+    private func remove(_ holders: [SimulatedHost]) throws(Violation) {
         for host in holders {
             world.end(host, by: .powerCut)
             host.isGone = true
@@ -64,6 +75,21 @@ struct LostPartitionDrill {
         let outcome: GroupOutcome = cluster.step(.call(.command(DatabaseClients.words(line))), on: Self.database)
         guard outcome.failure?.kind != (toFail ? .damaged : nil) else { return }
         throw Violation(toFail ? .lossIsNotAbsence : .lossHasAWayOut, "\(line) gives \(outcome)")
+    }
+
+    private func expectRequests(for key: ByteBuffer, toFail: Bool) throws(Violation) {
+        let requests: [KeyRequest] = [
+            .get(GetRequest(key: key)), .put(PutRequest(key: key, content: ScriptedKey.value)),
+        ]
+        for host in world.running {
+            for request in requests {
+                let response: Response? = cluster.scripted.ask(request, of: host)
+                let hasFailed: Bool = if case .failed = response { true } else { response == nil }
+                guard hasFailed != toFail else { continue }
+                throw Violation(
+                    toFail ? .lossIsNotAbsence : .lossHasAWayOut, "a plain key gives \(String(describing: response))")
+            }
+        }
     }
 
     private func expectReports(_ isLost: Bool) throws(Violation) {

@@ -16,7 +16,7 @@ public final class ClusterView: Sendable {
     /// The generation under which requests begin. Every copy that they read from now on is at least as recent.
     public let generation: ReapGeneration
 
-    /// Whether this node is the only member, and owns and holds every partition.
+    /// Whether this node is the only member, and owns and holds every partition, of which none is lost.
     let hasEverythingAlone: Bool
     /// Whether all members have atomic operations.
     let hasAtomicOperations: Bool
@@ -78,7 +78,7 @@ public final class ClusterView: Sendable {
         self.own = own
         ownIndex = ring.index(of: own)
         hasEverythingAlone =
-            ring.members.count == 1 && ring.members[0].id == own
+            ring.members.count == 1 && ring.members[0].id == own && ring.lostPartitions == nil
             && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
         usesLeases = ring.members.map { $0.supports(.leases) }
         reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
