@@ -221,6 +221,7 @@ public struct RequestShard {
     }
 
     private mutating func begin(_ read: Read, _ context: inout ShardContext) {
+        if let loss = view.loss(of: read.request.key) { return read.recipient.fail(with: loss, &context) }
         let token: Token = view.ring.tokenSpace.token(of: read.request.key)
         let plan: ReplicaPlan = context.plan(for: token, isLocal: read.request.options.readsLocally)
         if read.request.options.readsLocally, let refusal = view.refusalOfLocalQuorums {
@@ -235,6 +236,7 @@ public struct RequestShard {
 
     /// Chooses the coordinator of a write, and passes the write to it.
     private mutating func route(_ put: ReceivedPut, _ context: inout ShardContext) {
+        if let loss = view.loss(of: put.request.key) { return context.fail(put, with: loss) }
         var plan: ReplicaPlan = context.plan(for: put)
         if let failure = put.refusal(under: plan, configuration) { return context.fail(put, with: failure) }
         if let end = MemberRanking.endOfPause(for: put, under: plan, at: context.now),
