@@ -32,14 +32,41 @@ settle
 has_keys 50 || fail "the writes are not back with their disks"
 echo "two empty nodes wait, and the disks bring the writes back"
 
+claim='is called as the member n1 of another cluster'
+# start_unmounted OPTION…: starts the first node on the directory below its mount.
+start_unmounted() {
+    with_atomic_port=1 start n1 --port "${ports[1]}" --data-dir "$folder/unmounted" "$@"
+    pids[1]=$pid
+}
+refuses_clients() {
+    says n1 "$claim" 60
+    is_ready 1 && fail "an empty first node poses as the cluster"
+    refused 1 'another cluster with the same name' "$toystore" status --check
+    refused 3 "$claim" "$toystore" put first1 other
+    refused 3 "$claim" "$toystore" backup backup
+    prints "$claim.*\"status\":503" curl -s -m 60 "$(url 1 /v1/kv/first1)"
+    prints "$claim" curl -s -m 60 "$(url 1 /)" -H 'X-Amz-Target: DynamoDB_20120810.ListTables' --json '{}'
+    prints "^-REFUSED.*$claim" resp $((ports[1] + 2)) 'SET lock holder NX'
+    prints "^-REFUSED.*$claim" resp $((ports[1] + 3)) 'LLEN jobs'
+}
+# Peers that have started without the first node have to call it too.
+for index in 1 2 3; do stop_node "$index"; done
+for index in 2 3; do restart "$index"; done
+for index in 2 3; do says "n$index" '^ready ' 60; done
+start_unmounted
+refuses_clients
+for index in 1 2 3; do stop_node "$index"; done
+start_unmounted
+refuses_clients
 stop_node 1
-start_empty 1
-says n1 'is called as the member n1 of another cluster' 60
-is_ready 1 && fail "an empty first node poses as the cluster"
-refused 1 'another cluster with the same name' "$toystore" status --check
-stop_node 1 && restart 1
+start_unmounted --accept-loss on
+says n1 '^ready ' 60
+succeeds "$toystore" put first1 other
+stop_node 1
+for index in 1 2 3; do restart "$index"; done
 settle
-echo "an empty first node that its peers call is not ready"
+has_keys 50 || fail "the keys are not back with the disk"
+echo "an empty first node that its peers have called refuses its clients, until an operator accepts the loss"
 
 stop_node 3
 new_port && ports[4]=$port

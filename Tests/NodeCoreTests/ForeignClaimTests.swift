@@ -5,23 +5,42 @@ import Testing
 @testable import NodeCore
 
 @Suite struct ForeignClaimTests {
-    @Test func `only a member of the other cluster is a claim, and only until the calls end or it is removed`() {
-        let (old, current) = (NodeID(high: 1, low: 1), NodeID(high: 2, low: 2))
-        var other = Membership(
-            [old, current].map { Member(id: $0, name: "n1", host: "host", port: 1, state: .up, holdings: .all(of: 16)) }
-        )
-        other.apply(.remove(old))
+    private static func member(_ number: UInt64, port: UInt16) -> Member {
+        Member(
+            id: NodeID(high: number, low: number), name: "n\(port)", host: "host", port: port, state: .up,
+            holdings: .all(of: 16))
+    }
+
+    private let old: Member = member(1, port: 1)
+    private let current: Member = member(2, port: 1)
+    private let peer: Member = member(3, port: 2)
+
+    @Test func `between clusters at the same addresses, a claim ends with the calls or with its member`() {
+        let own = Membership([Self.member(4, port: 1), Self.member(5, port: 2)])
+        var other = Membership([old, current, peer])
+        other.apply(.remove(old.id))
         var claim = ForeignClaim()
-        claim.noteCall(of: old, in: other, at: .zero)
+        claim.noteCall(of: old.id, in: other, own: own, at: .zero)
         #expect(claim.explanation == nil)
-        for id in [current, old] { claim.noteCall(of: id, in: other, at: .zero) }
+        for id in [current.id, old.id] { claim.noteCall(of: id, in: other, own: own, at: .zero) }
         claim.expire(at: Instant.zero.advanced(by: .seconds(59)))
-        #expect(claim.explanation?.contains("the member n1 of another cluster") == true)
+        #expect(claim.explanation?.contains("the member n1 of another cluster") == true && claim.lasting == nil)
 
         var lapsed = claim
         lapsed.expire(at: Instant.zero.advanced(by: .seconds(60)))
-        other.apply(.remove(current))
-        claim.noteCall(of: current, in: other, at: .zero)
-        #expect([lapsed, claim].allSatisfy { $0.explanation == nil && $0.nextDeadline == nil })
+        other.apply(.remove(current.id))
+        claim.noteCall(of: current.id, in: other, own: own, at: .zero)
+        #expect([lapsed, claim] == [ForeignClaim(), ForeignClaim()])
+    }
+
+    @Test func `the claim of a cluster with further members outlasts its calls and an eviction`() {
+        let own = Membership([Self.member(4, port: 1)])
+        var other = Membership([current, peer])
+        var claim = ForeignClaim()
+        claim.noteCall(of: current.id, in: other, own: own, at: .zero)
+        other.apply(.remove(current.id))
+        claim.noteCall(of: current.id, in: other, own: own, at: .zero)
+        claim.expire(at: Instant.zero.advanced(by: .seconds(86400)))
+        #expect(claim.lasting == ForeignClaim.Expected(id: current.id, name: "n1") && claim.explanation != nil)
     }
 }

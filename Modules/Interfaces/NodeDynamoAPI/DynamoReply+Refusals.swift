@@ -15,6 +15,7 @@ extension DynamoReply {
         case .unsupported(let reason): self.init(error: "UnknownOperationException", reason)
         // The SDKs would repeat a 503 many times before they show its message.
         case .standby: self.init(error: "AccessDeniedException", GateRefusal.standbyReason)
+        case .lacksData(let reason): self.init(error: "ServiceUnavailable", reason, status: 503)
         }
     }
 

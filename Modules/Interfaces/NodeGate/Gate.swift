@@ -36,6 +36,8 @@ package final class Gate: Sendable {
     package let traffic: Traffic?
     /// Returns whether the cluster is a standby. It is called like a ``Policy``.
     package let isStandby: @Sendable () -> Bool
+    /// Returns why the node is not the one that its clients expect, if it is not. It is called like a ``Policy``.
+    private let lackOfData: @Sendable () -> String?
     /// Returns what the members declare about their disks. It is called like a ``Policy``.
     package let disks: @Sendable () -> ClusterDisks
     /// The line of all requests without a connection.
@@ -50,10 +52,12 @@ package final class Gate: Sendable {
         traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
         groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil,
         tableBackups: (any TableBackupService)? = nil, isStandby: @escaping @Sendable () -> Bool = { false },
+        lackOfData: @escaping @Sendable () -> String? = { nil },
         disks: @escaping @Sendable () -> ClusterDisks = { .undeclared }
     ) {
         self.disks = disks
         self.isStandby = isStandby
+        self.lackOfData = lackOfData
         self.groups = groups
         self.tables = tables
         self.tableBackups = tableBackups
@@ -99,6 +103,9 @@ package final class Gate: Sendable {
         if isClosed.load(ordering: .relaxed), operation().kind.workClass == .data { throw .stopping }
         if let refusal = policy?(operation(), context) { throw refusal }
         if isStandby(), !context.suitsStandby, !operation().suitsStandby { throw .standby }
+        if let reason = lackOfData(), [.data, .background].contains(operation().kind.workClass) {
+            throw .lacksData(reason)
+        }
     }
 
     /// Admits a request for one key.

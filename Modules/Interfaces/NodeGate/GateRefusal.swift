@@ -10,6 +10,8 @@ package enum GateRefusal: Error, Hashable, Sendable {
     case unsupported(String)
     /// The cluster follows the archive of another one.
     case standby
+    /// The node stands in the place of a member whose data it lacks, as this sentence explains.
+    case lacksData(String)
 
     package static let standbyReason: String =
         "this cluster is a standby, and does not serve data: use the primary cluster, or run toystore promote"
@@ -21,6 +23,7 @@ package enum GateRefusal: Error, Hashable, Sendable {
         case .denied(let reason): .denied(reason)
         case .unsupported(let reason): .invalid(reason)
         case .standby: .invalid(Self.standbyReason)
+        case .lacksData(let reason): .storage(reason, outcome: .notApplied)
         }
     }
 }

@@ -53,7 +53,7 @@ struct ChannelCommands {
             switch error {
             case .denied(let reason): throw CommandError(reason, code: "NOPERM")
             case .stopping: throw CommandError("this node is stopping: use another one", code: "CLUSTERDOWN")
-            case .unsupported(let reason): throw CommandError(.refused, reason)
+            case .unsupported(let reason), .lacksData(let reason): throw CommandError(.refused, reason)
             case .standby: throw CommandError(.refused, GateRefusal.standbyReason)
             }
         }

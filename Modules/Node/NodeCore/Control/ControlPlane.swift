@@ -210,8 +210,20 @@ public final class ControlPlane: StateMachine {
         of target: NodeID, in exchange: MembershipExchange, at now: Instant, into effects: inout Effects<ControlEffect>
     ) {
         guard exchange.configuration != cluster.configuration.ring, !exchange.membership.records.isEmpty else { return }
-        cluster.foreignClaim.noteCall(of: target, in: exchange.membership, at: now)
+        cluster.foreignClaim.noteCall(of: target, in: exchange.membership, own: cluster.membership, at: now)
         settle(at: now, into: &effects)
+    }
+
+    /// What another cluster expects of this node. A driver sets the claim of the last run before the start.
+    package var foreignClaim: ForeignClaim {
+        get { cluster.foreignClaim }
+        set { cluster.foreignClaim = newValue }
+    }
+
+    /// Pings a member of which gossip has not heard since this node's start, so that a node which has taken its address
+    /// learns of this cluster. The driver calls this once a second.
+    package func callAbsentMember(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        liveness.pingAbsentMember(at: now, into: &effects)
     }
 
     /// Carries out an operator's word about lost data. Returns what the control plane knows of the loss, and whether

@@ -4,29 +4,53 @@ import StateMachines
 /// Remembers that another cluster with the same name has a member at this node's address.
 ///
 /// This node may then have created its cluster on an empty disk, and the clients of the other would find no data here.
-struct ForeignClaim {
+/// If the other cluster has members that this one lacks, the claim lasts until an operator ends it. Otherwise the
+/// callers may be the ones without their disks, and the claim ends with their calls.
+package struct ForeignClaim: Equatable, Sendable {
+    /// The member that the other cluster expects here.
+    package struct Expected: Equatable, Sendable {
+        let id: NodeID
+        let name: String
+    }
+
     /// The other cluster calls its missing members every few seconds, unless it has stopped.
     private static let duration: Duration = .seconds(60)
 
-    private var member: Member?
+    private var member: Expected?
     private(set) var nextDeadline: Instant?
 
+    /// Creates the state of a node that starts, with the claim of its ``ClaimFile``.
+    package init(lasting member: Expected? = nil) {
+        self.member = member
+    }
+
+    /// The claim, if it has to outlast a restart.
+    package var lasting: Expected? { nextDeadline == nil ? member : nil }
+
     /// What has happened and what to do, in a sentence without its subject; `nil` if nobody claims this node.
-    var explanation: String? {
+    package var explanation: String? {
         (member?.name).map {
             "is called as the member \($0) of another cluster with the same name, and has none of that one's data: "
                 + "stop it, and start it with the disk of \($0); if that is lost, move its data directory away, and "
-                + "start it with --seed and --replace \($0); if the two clusters are meant, remove \($0) from the other"
+                + "start it with --seed and --replace \($0); if the two clusters are meant, remove \($0) from the "
+                + "other, and start this node once with --accept-loss on"
         }
     }
 
     /// Notes the membership of the other cluster, which has called a member here. It calls removed ones too.
-    mutating func noteCall(of target: NodeID, in membership: Membership, at now: Instant) {
-        if let called = membership[target], called.effectiveState.isInRing {
-            (member, nextDeadline) = (called, now.advanced(by: Self.duration))
-        } else if member?.id == target {
-            self = ForeignClaim()
+    mutating func noteCall(of target: NodeID, in other: Membership, own: Membership, at now: Instant) {
+        guard lasting == nil else { return }
+        guard let called = other[target], called.effectiveState.isInRing else {
+            if member?.id == target { self = ForeignClaim() }
+            return
         }
+        let ownMembers: [Member] = own.records.filter(\.effectiveState.isInRing)
+        let hasFurtherMember: Bool = other.records.contains { theirs in
+            theirs.id != target && theirs.effectiveState.isInRing
+                && !ownMembers.contains { $0.host == theirs.host && $0.port == theirs.port }
+        }
+        member = Expected(id: target, name: called.name)
+        nextDeadline = hasFurtherMember ? nil : now.advanced(by: Self.duration)
     }
 
     mutating func expire(at now: Instant) {

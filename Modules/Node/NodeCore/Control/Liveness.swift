@@ -104,13 +104,27 @@ final class Liveness {
 
     /// Pings the removed members whose turn it is (``SplitWatch``).
     func pingRemovedMembers(at now: Instant, into effects: inout Effects<ControlEffect>) {
-        for (node, address) in cluster.splitWatch.expire(at: now) {
-            let ping = GossipDatagram.Message.ping(
-                sequence: cluster.splitWatch.sequence, source: cluster.own, target: node,
-                digest: cluster.membership.epoch.digest)
-            let datagram = GossipDatagram(cluster: cluster.configuration.clusterTag, message: ping)
-            effects.emit(.send(datagram, to: cluster.gossip.address(of: node) ?? address))
+        for (node, address) in cluster.splitWatch.expire(at: now) { ping(node, at: address, into: &effects) }
+    }
+
+    /// Pings one of the members that cannot be reached and that gossip does not probe, another one in each second.
+    func pingAbsentMember(at now: Instant, into effects: inout Effects<ControlEffect>) {
+        let absent: [Member] = cluster.view.ring.members.filter {
+            cluster.reachability.unreachable.contains($0.id) && cluster.gossip.address(of: $0.id) == nil
         }
+        guard cluster.isInRing, !absent.isEmpty else { return }
+        let member: Member = absent[Int(now.nanoseconds.magnitude / 1_000_000_000) % absent.count]
+        guard let address = GossipAddress(host: member.host, port: member.port) else { return }
+        ping(member.id, at: address, into: &effects)
+    }
+
+    /// Pings a node outside of the gossip protocol, at its address there if it has one.
+    private func ping(_ node: NodeID, at address: GossipAddress, into effects: inout Effects<ControlEffect>) {
+        let ping = GossipDatagram.Message.ping(
+            sequence: cluster.splitWatch.sequence, source: cluster.own, target: node,
+            digest: cluster.membership.epoch.digest)
+        let datagram = GossipDatagram(cluster: cluster.configuration.clusterTag, message: ping)
+        effects.emit(.send(datagram, to: cluster.gossip.address(of: node) ?? address))
     }
 
     private func carryOutGossip(at now: Instant, into effects: inout Effects<ControlEffect>) {

@@ -28,6 +28,7 @@ final class ControlRunner: @unchecked Sendable {
     let publishedView: Mutex<ClusterView>
     /// Whether that view is of a standby. Each request of a client reads this, so it takes no lock.
     let isStandby: Atomic<Bool>
+    let claims: ClaimKeeper
     /// The number of keys that the node has expired early, for any thread.
     let expiredEarly: Atomic<UInt64> = Atomic(0)
 
@@ -59,6 +60,7 @@ final class ControlRunner: @unchecked Sendable {
     private var isStopped = false
     private var loggedCatchUpProblem: HealthProblem?
     private var loggedAilment: String?
+    private var keptClaim: ForeignClaim
     private var isTimeDisputed: Bool = false
     /// Whether the store coordinates writes. This is set only after the store was told to.
     var acceptsWrites = false
@@ -70,9 +72,12 @@ final class ControlRunner: @unchecked Sendable {
     var sharedSettings: [String: UInt64] = [:]
 
     init(
-        machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner,
+        machine: ControlPlane, eventLoop: any EventLoop, storage: StorageRunner, claims: ClaimKeeper,
         observers: NodeObservers, metrics: MetricsRecorder
     ) {
+        self.claims = claims
+        keptClaim = claims.claim
+        machine.foreignClaim = keptClaim
         publishedView = Mutex(machine.view)
         isStandby = Atomic(machine.view.ring.role == .standby)
         self.machine = machine
@@ -225,6 +230,13 @@ final class ControlRunner: @unchecked Sendable {
         carryOutEffects(at: now)
     }
 
+    /// Lets a node at the address of an absent member find out that it is expected to be that one.
+    func callAbsentMember() {
+        let now: Instant = Clock.now()
+        machine.callAbsentMember(at: now, into: &effects)
+        carryOutEffects(at: now)
+    }
+
     func readClock() -> Instant {
         let now = Clock.now()
         machine.set(disk: storage.disk.reading(at: now))
@@ -242,6 +254,10 @@ final class ControlRunner: @unchecked Sendable {
         let clockProblem: HealthProblem? = machine.clockProblem
         if (clockProblem != nil) != isTimeDisputed { observers.log?.note(clock: clockProblem) }
         isTimeDisputed = clockProblem != nil
+        if keptClaim != machine.foreignClaim {
+            keptClaim = machine.foreignClaim
+            claims.adopt(keptClaim, writingWith: storage, observers: observers)
+        }
         let ailment: String? = machine.ailment
         if exchange(&loggedAilment, with: ailment) != ailment { observers.log?.note(ailment: ailment) }
         channels.resume(in: machine.view, over: peers)

@@ -54,6 +54,7 @@ struct NodeAssembly {
         let incarnation: UInt64 = home.identity.identity.incarnation
         // First, because the store may need the space.
         SnapshotKeeper.removeLeftovers(in: directory.path, on: directory.fileSystem)
+        let claims: ClaimKeeper = try ClaimKeeper(in: directory, acceptsLoss: configuration.acceptsLoss)
         let memory: ProcessMemory? = configuration.memory
         let traffic: Traffic = makeTraffic(within: memory)
         let (storage, inventory): (StorageRunner, StoreInventory) = try NodeServer.openStorage(
@@ -65,7 +66,8 @@ struct NodeAssembly {
             configuration: configuration.control(in: home.ring), seed: generator.next())
         let view: ClusterView = plane.view
         let control: ControlRunner = ControlRunner(
-            machine: plane, eventLoop: loops[0], storage: storage, observers: observers, metrics: environment.metrics)
+            machine: plane, eventLoop: loops[0], storage: storage, claims: claims, observers: observers,
+            metrics: environment.metrics)
         control.sharedSettings = configuration.sharedSettings
         let tracer: RequestTracer? = RequestTracer(configuration.tracing, node: name, cluster: configuration.cluster)
         let settings: ShardConfiguration = configuration.shard(
@@ -103,6 +105,7 @@ struct NodeAssembly {
             storage.tick()
             nextStart.tick(beside: storage)
             room.tick(at: control)
+            control.callAbsentMember()
             let lockouts: [HealthProblem] = (security?.lockouts() ?? []).map {
                 HealthProblem(.access, "\(name): \($0)")
             }
@@ -168,7 +171,7 @@ struct NodeAssembly {
                 return WriteTerms(owners: owners, write: write, timeout: timeout)
             }, valueCheck: { $0.flawOfCollection }, groups: service.groups, tables: service.groups.tables,
             metrics: environment.metrics, tableBackups: service.archive?.tableBackups,
-            isStandby: { control.isStandby.load(ordering: .relaxed) },
+            isStandby: { control.isStandby.load(ordering: .relaxed) }, lackOfData: { control.claims.refusal },
             disks: { ClusterDisks(of: control.publishedView.withLock { $0.ring.members }) })
     }
 
