@@ -148,12 +148,20 @@ extension ControlPlane {
 
     /// Returns the cluster as this node sees it, with the statistics of the members that have answered.
     ///
-    /// - Parameter expectsAnswers: Whether all members were asked, so that one without statistics is a problem.
+    /// - Parameters:
+    ///   - earlier: The ``outline`` from before the members were asked. A later one could show a handover as finished
+    ///     beside a report from before it, which does not count the former owner's copies as waiting yet.
+    ///   - expectsAnswers: Whether all members were asked, so that one without statistics is a problem.
     package func status(
-        from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true, at now: Instant
+        from statistics: [NodeID: NodeStatistics], in earlier: ClusterOutline? = nil, expectsAnswers: Bool = true,
+        at now: Instant
     ) -> ClusterStatus {
-        report.status(from: statistics, expectsAnswers: expectsAnswers, at: now)
+        var report: ClusterReport = report
+        if let earlier { report.outline = earlier }
+        return report.status(from: statistics, expectsAnswers: expectsAnswers, at: now)
     }
+
+    package var outline: ClusterOutline { ClusterOutline(view: view, membership: membership) }
 
     var condition: NodeCondition {
         NodeCondition(
@@ -166,6 +174,7 @@ extension ControlPlane {
 
     private var report: ClusterReport {
         ClusterReport(
-            cluster: cluster, evictionObstacle: eviction.obstacle, lateMember: reapResponder.handover.member)
+            cluster: cluster, evictionObstacle: eviction.obstacle, lateMember: reapResponder.handover.member,
+            outline: outline)
     }
 }

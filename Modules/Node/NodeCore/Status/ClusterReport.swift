@@ -4,15 +4,22 @@ import Ring
 import StateMachines
 import WireFormat
 
+/// The ring and the members' records at one time.
+package struct ClusterOutline: Sendable {
+    let view: ClusterView
+    let membership: Membership
+}
+
 /// Describes the cluster as this node sees it. The functions are documented where ``ControlPlane`` offers them.
 struct ClusterReport {
     let cluster: ClusterState
     let evictionObstacle: EvictionObstacle?
     /// A former member that is still handing over.
     let lateMember: NodeID?
+    var outline: ClusterOutline
 
-    private var view: ClusterView { cluster.view }
-    private var membership: Membership { cluster.membership }
+    private var view: ClusterView { outline.view }
+    private var membership: Membership { outline.membership }
 
     func status(
         from statistics: [NodeID: NodeStatistics], expectsAnswers: Bool, at now: Instant

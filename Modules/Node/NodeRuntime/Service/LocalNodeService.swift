@@ -155,8 +155,10 @@ final class LocalNodeService: NodeService, KeyService {
     func clusterStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
         onControlLoop {
             self.archiveWatch.refresh(at: self) {
+                let outline: ClusterOutline = self.control.machine.outline
                 self.gatherStatistics(StatisticsRequest()) { statistics in
-                    self.add(statistics.values.flatMap(\.usage), to: self.status(statistics), completion: completion)
+                    let status: ClusterStatus = self.status(statistics, in: outline)
+                    self.add(statistics.values.flatMap(\.usage), to: status, completion: completion)
                 }
             }
         } stopped: {
@@ -211,7 +213,9 @@ final class LocalNodeService: NodeService, KeyService {
         }
     }
 
-    private func status(_ statistics: [NodeID: NodeStatistics], expectsAnswers: Bool = true) -> ClusterStatus {
+    private func status(
+        _ statistics: [NodeID: NodeStatistics], in outline: ClusterOutline? = nil, expectsAnswers: Bool = true
+    ) -> ClusterStatus {
         var statistics: [NodeID: NodeStatistics] = statistics
         if archiveWatch.verdict.standby != nil {
             // Each member judges the standby by its own last read, which can contradict this node's summary.
@@ -219,7 +223,8 @@ final class LocalNodeService: NodeService, KeyService {
                 statistics[node]?.problems?.removeAll { $0.kind == HealthProblem.Kind.standby.rawValue }
             }
         }
-        var status = control.machine.status(from: statistics, expectsAnswers: expectsAnswers, at: Clock.now())
+        var status = control.machine.status(
+            from: statistics, in: outline, expectsAnswers: expectsAnswers, at: Clock.now())
         // Not a problem, because the check has to pass between the restarts that switch TLS on.
         if let warning = security?.warning { status.notes = [warning] + (status.notes ?? []) }
         status.archive = archiveWatch.verdict.archive
