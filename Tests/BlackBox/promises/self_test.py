@@ -77,7 +77,6 @@ EXPECTED = [
     "Kit.Box.defaulted(Swift.Int) -> () has a default",
     "Kit.Box.size : Swift.Int can be set",
     "Kit.Box conforms to Swift.Equatable",
-    "Kit.Kind requires a branch for .second",
     "Kit.Kind.payload",
     "Kit.Store requires Kit.Store.write()",
 ]

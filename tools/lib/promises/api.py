@@ -78,11 +78,10 @@ class API:
         return [name for name in names if not node.get("isExternal") or name.partition(".")[0] in self.modules]
 
     def requirements(self, node: Node) -> Iterator[str]:
-        """Lists what a switch over an enum, or a type that conforms to a protocol, must have."""
-        members = public(node.get("children", []))
-        yield from (f"a branch for .{each['name']}" for each in members if each["declKind"] == "EnumElement")
+        """Lists what a type that conforms to a protocol must have."""
         if node["declKind"] != "Protocol":
             return
+        members = public(node.get("children", []))
         yield from self.protocols(node)
 
         def shape(member: Node) -> tuple[object, ...]:

@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 from typing import NamedTuple
 
-# Most lines offer something, and must stay. A line with this word asks something of users, such as a branch for the
-# case of an enum. It may go, but no such line may be added for something that was released.
+# Most lines offer something, and must stay. A line with this word asks something of users, such as a method of a
+# protocol. It may go, but no such line may be added for something that was released.
 REQUIRES = " requires "
 
 
