@@ -2,7 +2,7 @@
 # runs: alone
 # Three nodes of release 0.6 are upgraded one after another, under the loads of rolling-upgrade-from-0.5.sh. Meanwhile
 # they archive, and a standby, a follower and a trigger of 0.6 go on. Then the standby is upgraded, and promoted.
-# With RELEASE=0.7, all of these are of that release.
+# With RELEASE=0.7 or 0.8, all of these are of that release.
 version=${RELEASE:-0.6}
 # shellcheck source=Tests/BlackBox/lib/upgrade.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/upgrade.sh"
@@ -48,10 +48,9 @@ refuses_local_quorums() {
 for index in 1 2 3; do
     upgrade "$index"
     is_followed "$index"
-    if [[ $version == 0.7 ]] && ((index < 3)); then
-        puts_race
-        refuses_local_quorums "$index"
-    fi
+    ((index < 3)) || break
+    [[ $version == 0.6 ]] || puts_race
+    [[ $version != 0.7 ]] || refuses_local_quorums "$index"
 done
 for index in 1 2 3; do
     eventually curl -s -m 60 --fail-with-body -X PUT -d "value $index" "$(url "$index" '/v1/kv/local?w=local')"

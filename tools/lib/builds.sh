@@ -92,7 +92,7 @@ build_programs() {
 }
 
 # The commit of each release from which nodes are upgraded.
-declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd [0.5]=eccb3f1c [0.6]=c7b241f2 [0.7]=e21c5ff9)
+declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd [0.5]=eccb3f1c [0.6]=c7b241f2 [0.7]=e21c5ff9 [0.8]=5d246c34)
 
 # build_earlier VERSION: builds toystore-node and toystore of a release, into .build/earlier/VERSION. All releases are
 # built in one place, so that their dependencies are compiled only once.
