@@ -30,7 +30,7 @@ final class SiteHistory {
         let context: CausalContext?
         /// What it has to replace without a context.
         fileprivate let replaces: CausalContext
-        /// Whether its dot replaces all that it has to, even if its outcome is unknown: it has a context, or reads first.
+        /// Whether it replaces all that it has to, whatever its outcome: it has a context, or reads first.
         fileprivate let isInformed: Bool
         fileprivate var dots: [Dot] = []
         /// The time after which it cannot take effect.

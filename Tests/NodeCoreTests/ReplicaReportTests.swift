@@ -7,7 +7,7 @@ import Testing
 import VirtualDisk
 
 /// When a replica reports a write without a context, and when its coordinator has to read first.
-@Suite struct ReportTests {
+@Suite struct ReplicaReportTests {
     private static let key = ByteBuffer(string: "key")
     private static let token = Token(key: key).value
     private static let value = Sibling.Content.value(key, contentType: "")
