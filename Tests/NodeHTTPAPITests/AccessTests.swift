@@ -65,6 +65,26 @@ struct AccessTests {
         #expect((increment == 403) == !isAllowed)
     }
 
+    @Test(
+        "Only pages of allowed origins may load a response without an Origin, as a script or a picture",
+        arguments: [
+            ("", false), ("Referer: https://evil.example/\r\n", false),
+            ("Referer: https://app.example.org.evil.example/\r\n", false),
+            ("Referer: https://evil.example/https://app.example.org/\r\n", false),
+            ("Referer: https://app.example.org/\r\n", true), ("Referer: https://app.example.org/a/b?c\r\n", true),
+            ("Origin: https://app.example.org\r\n", true),
+        ])
+    func embedding(field: String, isAllowed: Bool) throws {
+        let connection = try EmbeddedConnection { $0.allowedOrigins = ["https://app.example.org"] }
+        // The second request shows that the connection does not remember the first.
+        for (field, isAllowed) in [(field, isAllowed), ("", false)] {
+            try connection.send("GET /healthz \(Self.own)\(field)\r\n")
+            let text = try connection.received()
+            #expect(text.contains("\r\nCross-Origin-Resource-Policy: \(isAllowed ? "cross" : "same")-origin\r\n"))
+            #expect(text.contains("\r\nX-Content-Type-Options: nosniff\r\n") == !isAllowed)
+        }
+    }
+
     @Test func `each refused origin and host is reported once, up to a limit`() throws {
         let reports = Mutex<[String]>([])
         let connection = try EmbeddedConnection { $0.onRefusal = { reason in reports.withLock { $0.append(reason) } } }

@@ -39,7 +39,7 @@ package struct HTTPReply: Sendable {
                 guard let newValue else { return }
                 if list.isEmpty {
                     // The number of fields in the response to a read.
-                    list.reserveCapacity(8)
+                    list.reserveCapacity(10)
                 }
                 list.append((field, newValue))
             }

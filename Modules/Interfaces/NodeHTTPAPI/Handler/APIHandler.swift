@@ -33,6 +33,7 @@ final class APIHandler {
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
             session.origin = try session.api.access.check(head, isOpen: isOpen)
+            session.isForAllowedPage = session.api.access.allows(page: head.referrer)
             guard head.method != .OPTIONS else { return .respond(try Reply(optionsFor: head)) }
             if let visitor = session.visitor, !isOpen { try HTTPLogin.check(head, of: visitor) }
             let request: ParsedRequest = try ParsedRequest(head, limits: session.api.configuration)

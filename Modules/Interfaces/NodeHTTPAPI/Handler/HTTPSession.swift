@@ -16,6 +16,8 @@ final class HTTPSession {
     private(set) var isRestricted: Bool = false
     /// The foreign origin whose page may read the current response.
     var origin: String?
+    /// Whether the `Referer` of the current request is a page of an allowed origin.
+    var isForAllowedPage: Bool = false
     var trace: RequestTrace = RequestTrace()
 
     /// Creates the session of a new channel. At a node with a secret, this puts TLS in front of HTTP.
@@ -55,7 +57,7 @@ final class HTTPSession {
         case .inputDiscarded:
             visitor?.noteDiscardedInput()
         case .answered(let status):
-            origin = nil
+            (origin, isForAllowedPage) = (nil, false)
             trace.end(with: status)
             api.observer?(.answered(status: status))
         case .writable, .heartbeat, .closing:

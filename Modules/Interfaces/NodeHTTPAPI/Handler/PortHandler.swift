@@ -59,6 +59,7 @@ final class PortHandler: HTTPHandler {
     }
 
     func addFields(to reply: inout Reply) {
+        reply.setEmbedding(isAllowed: session.origin != nil || session.isForAllowedPage)
         if let origin = session.origin { reply.allow(origin) }
         if let id = session.trace.id { reply.fields[.traceID] = id }
     }

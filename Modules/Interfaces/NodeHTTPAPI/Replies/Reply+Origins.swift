@@ -33,6 +33,13 @@ extension Reply {
         }
     }
 
+    /// Says whether a page of another origin may load this response with `<script>`, `<img>` and the like, which send
+    /// no `Origin`.
+    mutating func setEmbedding(isAllowed: Bool) {
+        fields.add(.resourcePolicy, isAllowed ? "cross-origin" : "same-origin")
+        if !isAllowed { fields[.typeOptions] = "nosniff" }
+    }
+
     /// Allows a page of another origin to read this response.
     mutating func allow(_ origin: String) {
         fields[.allowedOrigin] = origin

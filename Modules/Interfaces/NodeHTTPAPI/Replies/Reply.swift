@@ -17,6 +17,7 @@ extension Reply.Field {
     static let retryAfter: Self = Self("Retry-After")
     static let vary: Self = Self("Vary")
     static let securityPolicy: Self = Self("Content-Security-Policy")
+    static let resourcePolicy: Self = Self("Cross-Origin-Resource-Policy")
     static let typeOptions: Self = Self("X-Content-Type-Options")
     /// Whether nginx may buffer the response.
     static let proxyBuffering: Self = Self("X-Accel-Buffering")

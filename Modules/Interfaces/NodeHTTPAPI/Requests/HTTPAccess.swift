@@ -51,6 +51,13 @@ struct HTTPAccess: Sendable {
         return origin
     }
 
+    /// Returns whether the URL of a page has an allowed origin. A page can hide its URL, but not claim another origin.
+    func allows(page: String?) -> Bool {
+        guard let page, !origins.isEmpty else { return false }
+        let parts: [Substring] = page.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+        return origins.contains(Self.normalized(parts.prefix(3).joined(separator: "/")))
+    }
+
     private func refusal(_ kind: String, _ reason: String) -> Problem {
         refusals.add(reason)
         return Problem(.forbidden, kind, reason)

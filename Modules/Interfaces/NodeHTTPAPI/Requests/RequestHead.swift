@@ -20,6 +20,7 @@ struct RequestHead {
     private(set) var ifNoneMatch: String?
     private(set) var lastEventID: String?
     private(set) var origin: String?
+    private(set) var referrer: String?
     private(set) var requestedMethod: String?
     private(set) var requestedPrivateNetwork: String?
     private(set) var traceParent: String?
@@ -45,6 +46,7 @@ struct RequestHead {
         case 6:
             line.read("accept", into: &accept)
             line.read("origin", into: &origin)
+        case 7: line.read("referer", into: &referrer)
         case 8: line.read("if-match", into: &ifMatch)
         case 10:
             if line.hasName("user-agent"), line.value.utf8.starts(with: "Mozilla/".utf8) { isFromBrowser = true }
