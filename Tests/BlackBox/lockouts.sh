@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: ci
-# The check fails before a certificate expires, and afterwards. A trigger that was made with the secret is not a reader's.
+# The check fails before a certificate expires, and afterwards. A trigger belongs to its creator.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
 require_packages curl openssl faketime || exit 1
@@ -46,3 +46,18 @@ removal=("$toystore" trigger mailer --table orders --remove --tls-ca chain.pem -
 refused 6 "a holder of the cluster's secret has created" "${removal[@]}" reader
 succeeds "${removal[@]}" writer
 echo "a reader cannot remove a trigger that was made with the secret"
+
+"$toystore" trigger audit --table orders --tls-ca chain.pem --token-file reader -- cat >audit.log 2>&1 </dev/null &
+started+=("$!")
+is_held() { admin trigger --table orders --list | grep "audit.* pid $1\$"; }
+eventually is_held "${started[-1]}"
+audit=(timeout 60 "$toystore" trigger audit --table orders)
+refused 6 'the token reader has created.*--take-over' "${audit[@]}" --secret-file secret -- cat
+new_token other --read-table orders
+refused 6 'the token reader has created' "${audit[@]}" --tls-ca chain.pem --token-file other --take-over -- cat
+"$toystore" trigger audit --table orders --secret-file secret --take-over -- cat >taken.log 2>&1 </dev/null &
+started+=("$!")
+ends "${started[-2]}" 60
+((status == 6)) || fail "the trigger that was taken over has ended with $status" audit.log
+eventually is_held "${started[-1]}"
+echo "an administrator runs the trigger of a token only with --take-over"

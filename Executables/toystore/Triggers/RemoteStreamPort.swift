@@ -8,8 +8,11 @@ final class RemoteStreamPort: StreamPort {
     private let name: String
     private let swapTime: Duration
     private let loop: JobLoop
+    private let takesOver: Bool
+    private var isClaimed: Bool = false
 
-    init(_ streams: RemoteStreams, name: String, swapTime: Duration, on loop: JobLoop) {
+    init(_ streams: RemoteStreams, name: String, takesOver: Bool, swapTime: Duration, on loop: JobLoop) {
+        self.takesOver = takesOver
         (self.streams, self.name, self.swapTime, self.loop) = (streams, name, swapTime, loop)
     }
 
@@ -32,7 +35,15 @@ final class RemoteStreamPort: StreamPort {
     }
 
     func readCheckpoint(then reply: @escaping StreamReply<String?>) {
-        call(then: reply) { [name] in try await $0.checkpoints().first { $0.name == name }?.text }
+        guard !isClaimed else {
+            return call(then: reply) { [name] in try await $0.checkpoints().first { $0.name == name }?.text }
+        }
+        // Otherwise a copy would wait behind the trigger of another creator, and never be told so.
+        let noting: StreamReply<String?> = { [self] result in
+            if case .success = result { isClaimed = true }
+            reply(result)
+        }
+        call(then: noting) { [name, takesOver] in try await $0.claim(name, takingOver: takesOver) }
     }
 
     func swapCheckpoint(_ old: String?, for new: String?, then reply: @escaping StreamReply<String?>) {

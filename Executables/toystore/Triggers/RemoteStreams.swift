@@ -68,6 +68,14 @@ struct RemoteStreams: Sendable {
         return try await members.call("SwapCheckpoint", given, within: limit)["Value"]?.string
     }
 
+    /// Returns a checkpoint without changing it. Throws if it has another creator, unless it takes the place of that.
+    func claim(_ name: String, takingOver: Bool) async throws(StreamFailure) -> String? {
+        let given: [(String, JSONSlice?)] = [
+            tableName, ("Name", JSONSlice(string: name)), ("TakeOver", takingOver ? JSONSlice("true") : nil),
+        ]
+        return try await members.call("SwapCheckpoint", given)["Value"]?.string
+    }
+
     private func seek(_ start: TriggerPosition) async throws(StreamFailure) -> JSONSlice {
         let given: [(String, JSONSlice?)] = [
             ("StreamArn", arn(of: start.stream)),

@@ -81,8 +81,9 @@ extension CommandFailure {
         case .denied(let reason):
             self.init(
                 .denied,
-                "cannot \(purpose): \(reason). Use a token that may read the table. Only a trigger's creator and the "
-                    + "table's writers can run or remove it.")
+                "cannot \(purpose): \(reason). Use a token that may read the table, and a name of your own. A token that "
+                    + "may write the table can also --remove the trigger of another creator, or --take-over its position."
+            )
         case .unavailable(let reason), .refused(let reason): self.init(.cannotServe, "cannot \(purpose): \(reason).")
         case .expiredIterator, .trimmed, .forgotten:
             self.init(.cannotServe, "cannot \(purpose): the stream has changed meanwhile. Try again.")

@@ -56,6 +56,8 @@ struct Trigger: Verb {
     var lease: Duration?
     @Flag(help: "Let a new name begin after the newest record. It changes nothing for an existing one.")
     var latest: Bool = false
+    @Flag(help: "Continue a trigger that another token has created. It needs the grant to write the table.")
+    var takeOver: Bool = false
     @Flag(help: "List the triggers of the table, with their lag.")
     var list: Bool = false
     @Flag(help: "Remove the name and its position. Its running copies end.")
@@ -83,7 +85,9 @@ struct Trigger: Verb {
             guard let name else { return try await names.list() }
             guard let target else { return try await names.remove(name) }
             let log: TriggerLog = TriggerLog(name: name, table: table, isJSON: cluster.json, console: console)
-            try await TriggerRun(name: name, settings: settings, target: target, streams: streams, log: log).run()
+            try await TriggerRun(
+                name: name, takesOver: takeOver, settings: settings, target: target, streams: streams, log: log
+            ).run()
         }
     }
 
@@ -103,7 +107,7 @@ struct Trigger: Verb {
         if let name, name.isEmpty || (try? TableName.parsePrefix(name)) == nil {
             return "a trigger's name has 1 to 255 letters, digits, or any of . _ -"
         }
-        if list || remove, latest || batchSize ?? maxAttempts != nil || functionTimeout ?? lease != nil {
+        if list || remove, latest || takeOver || batchSize ?? maxAttempts != nil || functionTimeout ?? lease != nil {
             return "--list and --remove do not take the options of a running trigger."
         }
         if !TriggerSettings.batchSizes.contains(settings.batchSize) { return "--batch-size is 1 to 1000." }

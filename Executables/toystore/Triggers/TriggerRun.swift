@@ -15,6 +15,7 @@ struct TriggerRun: Sendable {
     private static let patience: UInt32 = 9
 
     let name: String
+    let takesOver: Bool
     let settings: TriggerSettings
     let target: Target
     let streams: RemoteStreams
@@ -54,7 +55,8 @@ struct TriggerRun: Sendable {
             case .url(let url): URLFunction(url, on: loop)
             }
         // One node that hangs must not use up the lease.
-        let port = RemoteStreamPort(streams, name: name, swapTime: max(settings.renewalPeriod, .seconds(1)), on: loop)
+        let port = RemoteStreamPort(
+            streams, name: name, takesOver: takesOver, swapTime: max(settings.renewalPeriod, .seconds(1)), on: loop)
         return TriggerJob(
             settings, process: "\(ProcessInfo.processInfo.hostName) pid \(getpid())", streams: port, function: function,
             scheduler: loop, report: log.report)

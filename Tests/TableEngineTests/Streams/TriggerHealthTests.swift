@@ -35,26 +35,26 @@ import Testing
         }
     }
 
-    @Test func `a name belongs to the token that has created it, and to the table's writers`() throws {
+    @Test func `a name belongs to the token that has created it, until another takes it over`() throws {
         let (owner, analyst) = (
-            TriggerCaller(name: "shop", mayWriteTable: false), TriggerCaller(name: "analyst", mayWriteTable: false)
+            TriggerCaller(name: "shop"), TriggerCaller(name: "analyst")
         )
         try save(at: 0, by: owner)
         #expect(try save(at: 5, by: analyst) == .claimed(by: "shop"))
         #expect(try save(at: nil, by: analyst) == .claimed(by: "shop"))
-        #expect(try save(at: 6, by: TriggerCaller(name: "admin")) != .claimed(by: "shop"))
-        #expect(try save(at: nil, by: owner) == .checkpoint(nil))
+        #expect(try save(at: 6, by: TriggerCaller(name: "admin", overrules: true)) != .claimed(by: "shop"))
+        #expect(try save(at: 7, by: owner) == .claimed(by: "admin"))
+        #expect(try save(at: nil, by: TriggerCaller(name: "admin")) == .checkpoint(nil))
         #expect(try rig.rows(.claim).isEmpty)
         #expect(try save(at: 0, by: analyst) != .claimed(by: "shop"))
     }
 
-    @Test func `a name of an earlier release stays open to all readers`() throws {
+    @Test func `a name without a creator belongs to the first token that uses it`() throws {
         shop.tables.planes[0].capabilities.tendsTriggers = false
         try save(at: 0)
         shop.tables.planes[0].capabilities.tendsTriggers = true
-        for name in ["first", "second"] {
-            #expect(try save(at: 1, by: TriggerCaller(name: name, mayWriteTable: false)) != .claimed(by: "first"))
-        }
+        try save(at: 1, by: TriggerCaller(name: "first"))
+        #expect(try save(at: 2, by: TriggerCaller(name: "second")) == .claimed(by: "first"))
         #expect(try rig.rows(.claim).count == 1)
     }
 

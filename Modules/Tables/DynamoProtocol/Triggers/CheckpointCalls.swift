@@ -13,16 +13,19 @@ enum CheckpointCalls {
     }
 
     /// Stores `New` if the checkpoint is `Old`. Either is left out for none. The reply has what is stored afterwards.
+    /// A caller that may write the table can remove the checkpoint of another creator, or ask for `TakeOver`.
     static func swap(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
         func value(_ name: String) throws(TableError) -> ByteBuffer? {
             (try given[name]?.text(1...StreamCheckpoint.byteLimit)).map { ByteBuffer(string: $0) }
         }
         let name: String = try given.required("Name").text(1...255)
         let table: String = try given.tableName()
+        let (old, new): (ByteBuffer?, ByteBuffer?) = try (value("Old"), value("New"))
+        let isExplicit: Bool = try given["TakeOver"]?.flag() == true || old != nil && new == nil
         let caller: TriggerCaller = TriggerCaller(
-            name: origin.hasSecret ? secretHolder : origin.caller, mayWriteTable: origin.mayWrite(table))
+            name: origin.hasSecret ? secretHolder : origin.caller, overrules: isExplicit && origin.mayWrite(table))
         return try translate(
-            .swapCheckpoint(table: table, name: name, old: value("Old"), new: value("New"), by: caller), given)
+            .swapCheckpoint(table: table, name: name, old: old, new: new, by: caller), given)
     }
 
     private static func translate(_ request: StreamRequest, _ given: Parameters) throws(TableError) -> Translation {

@@ -7,17 +7,17 @@ import TableItems
 package struct TriggerCaller: Equatable, Sendable {
     /// The name of its token, or one for the secret; empty if it has not logged in.
     let name: String
-    /// Such a caller could also delete the table, so it may change any of its checkpoints.
-    let mayWriteTable: Bool
+    /// Whether it may write the table, and has asked to remove the checkpoint or to take it over from its creator.
+    let overrules: Bool
 
-    package init(name: String = "", mayWriteTable: Bool = true) {
-        (self.name, self.mayWriteTable) = (name, mayWriteTable)
+    package init(name: String = "", overrules: Bool = false) {
+        (self.name, self.overrules) = (name, overrules)
     }
 }
 
 /// The row beside a checkpoint. Release 0.6 does not write it.
 private struct TriggerClaim {
-    /// The name of the token that has created the checkpoint. If it is empty, any reader may change that.
+    /// The name of the token that has created the checkpoint. If it is empty, the next caller takes its place.
     var creator: String = ""
     /// When the checkpoint was last stored, or 0 if that is not known.
     var time: UInt64 = 0
@@ -47,12 +47,15 @@ struct SwapOwnCheckpoint: Step {
         let isNew = try context.rows.value(for: checkpoint) == nil
         var claim: TriggerClaim =
             try isNew ? TriggerClaim(creator: caller.name) : context.value(for: key) ?? TriggerClaim()
-        guard claim.creator.isEmpty || claim.creator == caller.name || caller.mayWriteTable else {
+        guard claim.creator.isEmpty || claim.creator == caller.name || caller.overrules else {
             return Answer(creator: claim.creator)
         }
         let stored = try swap.run(in: context)
-        guard stored == swap.new, !isNew || stored != nil else { return Answer(value: stored) }
-        claim.time = context.time.latest ?? 0
+        guard stored == swap.new || claim.creator != caller.name, !isNew || stored != nil else {
+            return Answer(value: stored)
+        }
+        claim.creator = caller.name
+        if stored == swap.new { claim.time = context.time.latest ?? 0 }
         if stored == nil { try context.rows.remove(key) } else { try context.rows.set(key, to: claim.packed) }
         return Answer(value: stored)
     }
@@ -100,10 +103,10 @@ extension TriggerClaim: Packable {
 extension SwapOwnCheckpoint {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         try self.init(
-            swap: buffer.unpack(), caller: TriggerCaller(name: buffer.unpack(), mayWriteTable: buffer.unpack()))
+            swap: buffer.unpack(), caller: TriggerCaller(name: buffer.unpack(), overrules: buffer.unpack()))
     }
 
-    func encode(into buffer: inout ByteBuffer) { buffer.pack(swap, caller.name, caller.mayWriteTable) }
+    func encode(into buffer: inout ByteBuffer) { buffer.pack(swap, caller.name, caller.overrules) }
 }
 
 extension SwapOwnCheckpoint.Answer: Packable {
