@@ -23,8 +23,8 @@ struct Tokens: ParsableCommand {
                 Redis's do. Every token may see the status and the metrics, even one without a prefix.
 
                 Only --atomic-db and --admin reach the atomic Redis port. --atomic-db allows reading and writing a \
-                whole database, or with --read '' only reading. All databases share the channels of that port, \
-                and the token may use all of them unless it has --channel.
+                whole database, or with --read '' only reading. A token's channels at that port are those of its \
+                own databases. With --channel, it has only these, and shares them with other such tokens.
 
                 Only --read-table, --write-table and --admin reach tables. An update, or a write with a condition or \
                 return values, needs both grants. With --aws, the secret access key also works as a token.
@@ -49,7 +49,8 @@ struct Tokens: ParsableCommand {
         var atomicDb: [Int] = []
         @Option(
             help: ArgumentHelp(
-                "With --atomic-db: allow only the channels that begin so; may be repeated.", valueName: "prefix"))
+                "With --atomic-db: allow only the channels that begin so, across databases; may be repeated.",
+                valueName: "prefix"))
         var channel: [String] = []
         @Flag(help: "Print keys with which AWS's SDKs sign their requests for tables.") var aws: Bool = false
         @Option(
@@ -101,7 +102,7 @@ struct Tokens: ParsableCommand {
         func run(on console: Console) async throws(CommandFailure) {
             var grants: Grants = try grants()
             (grants.readTables, grants.writeTables) = (readTable, writeTable)
-            if !channel.contains("") { grants.channels = try prefixes(channel) }
+            grants.channels = try prefixes(channel)
             let text = TokenText.random()
             let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
             let purpose = "create the token \(name)"

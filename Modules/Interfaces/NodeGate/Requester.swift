@@ -25,6 +25,11 @@ package final class Requester: Sendable {
         if case .token(let token) = principal { token.record.grants.channels } else { [] }
     }
 
+    /// Whether the channels that it may use at the atomic port are those of all databases, and not only of its own.
+    package var sharesChannels: Bool {
+        isUnlimited || !channelPrefixes.isEmpty
+    }
+
     /// Returns whether its grants allow an operation, without counting a denial.
     package func may(_ operation: ClientOperation) -> Bool {
         if case .token(let token) = principal { operation.lack(in: token.record.grants) == nil } else { true }
@@ -39,6 +44,11 @@ package final class Requester: Sendable {
     package func may(write: Bool, atomicDatabase number: Int?) -> Bool {
         guard case .token(let token) = principal else { return true }
         return token.record.grants.allows(atomicDatabase: number, writing: write)
+    }
+
+    /// Whether it may do what concerns all clients.
+    package var isUnlimited: Bool {
+        if case .token(let token) = principal { token.record.grants.isAdministrator } else { true }
     }
 
     /// The name of its token; empty without one.

@@ -24,7 +24,8 @@ package struct Grants: Hashable, Sendable {
     package var readTables: [String] = []
     /// Those of the tables that may be written, created, changed and deleted.
     package var writeTables: [String] = []
-    /// The prefixes of the channels that come with a database of the atomic Redis port. Without any, all channels do.
+    /// The prefixes of the channels of the atomic Redis port that it shares with other databases, and to which it is
+    /// limited. Without any, it has all channels, but only within its own databases.
     package var channels: [ByteBuffer] = []
 
     /// Creates grants from prefixes as they are stored (``KeyScope/stored``). The empty one stands for all keys.

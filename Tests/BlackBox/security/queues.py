@@ -1,4 +1,4 @@
-"""queues.py PORT TOYSTORE: the clients of queue-tokens.sh. Each token is in the file of its name."""
+"""queues.py PORT TOYSTORE OTHER_PORT: the clients of queue-tokens.sh. Each token is in the file of its name."""
 
 import subprocess
 import sys
@@ -8,8 +8,8 @@ from pathlib import Path
 import redis
 
 
-def connect(token, database):
-    return redis.SSLConnection(host="127.0.0.1", port=int(sys.argv[1]), db=database, password=Path(token).read_text(),
+def connect(token, database, port=sys.argv[1]):
+    return redis.SSLConnection(host="127.0.0.1", port=int(port), db=database, password=Path(token).read_text(),
                                ssl_ca_certs="ca.pem", protocol=2, socket_timeout=60, decode_responses=True)
 
 
@@ -48,6 +48,29 @@ def check_channels(token):
     assert [listener.read_response()[-2] for _ in range(3)] == ["__keyevent@3__:set", "mail:1", "news"]
 
 
+def check_databases():
+    """Each subscriber has its own messages last, so it would have got any others before them."""
+    listeners = {token: connect(token, 0, sys.argv[3]) for token in ["reader", "one", "mail"]}
+    for listener in listeners.values():
+        ask(listener, "SUBSCRIBE news")
+    one, two, mail = connect("one", 1), connect("two", 2), connect("mail", 3)
+    ask(one, "PUBLISH news one")
+    ask(one, "EVAL", "redis.call('publish', 'news', 'script')", 0)
+    for command in ["MULTI", "PUBLISH news transaction", "EXEC"]:
+        ask(one, command)
+    ask(connect("one", 0), "PUBLISH news unselected")
+    ask(two, "PUBLISH news two")
+    ask(mail, "PUBLISH news mail")
+    ask(one, "PUBLISH news end")
+    expected = {"reader": ["two"], "one": ["one", "script", "transaction", "unselected", "end"], "mail": ["mail"]}
+    for token, messages in expected.items():
+        assert (got := [listeners[token].read_response()[-1] for _ in messages]) == messages, (token, got)
+    for command in ["PUBSUB CHANNELS", "SCRIPT FLUSH"]:
+        assert isinstance(ask(two, command), redis.exceptions.NoPermissionError), command
+    for listener in listeners.values():
+        ask(listener, "UNSUBSCRIBE")
+
+
 def check_revocation():
     producer = connect("all", 2)
     # They do not read, so they do not answer the shutdown of TLS either.
@@ -70,3 +93,4 @@ def check_revocation():
 check_revocation()
 check_channels("mail")
 check_channels("stored")
+check_databases()

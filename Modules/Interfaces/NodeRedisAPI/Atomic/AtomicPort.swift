@@ -72,12 +72,16 @@ final class AtomicPort: Sendable {
     // MARK: After a step
 
     /// Publishes the messages of some steps in their order, and puts the numbers of subscribers into their replies.
-    func publishMessages(of outputs: [StepOutput], completion: @escaping @Sendable ([StepOutput]) -> Void) {
+    func publishMessages(
+        of outputs: [StepOutput], in database: Int, by caller: Requester?,
+        completion: @escaping @Sendable ([StepOutput]) -> Void
+    ) {
         let state: Mutex<(outputs: [StepOutput], open: Int)> = Mutex(
             (outputs, outputs.reduce(0) { $0 + $1.messages.count }))
         for (index, output) in outputs.enumerated() {
             for message in output.messages {
-                gate.relay(ChannelMessage(channel: message.channel, payload: message.payload, for: .atomic)) { result in
+                let own = ChannelMessage(channel: message.channel, payload: message.payload, in: database, by: caller)
+                gate.relay(own) { result in
                     let counted: [StepOutput]? = state.withLock { state in
                         if let call = message.call {
                             state.outputs[index].reply.set(element: call, to: Reply(published: result))

@@ -102,7 +102,8 @@ final class DatabaseLine {
                 return finish(flight, with: outputs, at: loop.now)
             }
             // Even if the connection has ended, because the writes must not go unannounced.
-            port.publishMessages(of: outputs) { counted in
+            let (pending, first): (PendingCommand, DatabaseOperation) = flight.commands[0]
+            port.publishMessages(of: outputs, in: first.step.database, by: pending.caller) { counted in
                 loop.execute { flight.connection.databaseLine?.finish(flight, with: counted, at: loop.now) }
             }
         case .notApplied(let failure): fail(flight, failure, isUncertain: false)

@@ -19,6 +19,8 @@ enum SubscriptionChange {
 struct ChannelCommands {
     let api: RedisAPI
     let caller: Requester?
+    /// The database that the client has selected.
+    let database: Int
 
     /// `PUBLISH channel message`
     func message(_ arguments: [ByteBuffer]) throws(CommandError) -> ChannelMessage {
@@ -28,7 +30,10 @@ struct ChannelCommands {
             let setting = api.configuration.databases?.valueSetting ?? "--max-value-size"
             throw CommandError(.refused, "the message has \(size) bytes, and the limit is \(limit) (\(setting))")
         }
-        return ChannelMessage(channel: try Self.channel(arguments[1]), payload: arguments[2], for: api.audience)
+        let channel: ByteBuffer = try Self.channel(arguments[1])
+        return api.audience == .atomic
+            ? ChannelMessage(channel: channel, payload: arguments[2], in: database, by: caller)
+            : ChannelMessage(channel: channel, payload: arguments[2], for: api.audience)
     }
 
     /// `SUBSCRIBE channel …`, `PSUBSCRIBE pattern …`. If one of them is invalid or denied, it subscribes to none.
@@ -43,6 +48,21 @@ struct ChannelCommands {
             topics.append(topic)
         }
         return topics
+    }
+
+    /// `PUBSUB`
+    func question(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+        guard api.audience == .atomic, let caller else {
+            return try SubscriptionQuestions.command(arguments) { _ in true }
+        }
+        guard caller.sharesChannels || arguments[1].keyword != "channels" else {
+            throw CommandError(
+                "the token \(caller.tokenName) may not list the channels of all databases: create one with --channel",
+                code: "NOPERM")
+        }
+        return try SubscriptionQuestions.command(arguments) {
+            caller.may(ChannelMessage.Audience.atomic.operation(.subscribe, on: $0))
+        }
     }
 
     /// Throws for every refusal, because a gate that is closed does not look at the grants.

@@ -12,7 +12,8 @@ final class SharedMessage: Sendable {
 
     init(copying message: ChannelMessage, within budget: UnreadAnswers) {
         self.message = ChannelMessage(
-            channel: message.channel.detached, payload: message.payload.detached, for: message.audience)
+            channel: message.channel.detached, payload: message.payload.detached, for: message.audience,
+            by: message.publisher)
         (self.budget, hadRoom) = (budget, budget.haveRoom)
         budget.change(by: message.byteCount)
     }

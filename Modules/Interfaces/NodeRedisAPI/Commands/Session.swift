@@ -125,16 +125,13 @@ struct Session {
         case .unwatch: .reply(transaction.unwatch())
 
         case .eval, .evalsha, .evalReadOnly, .evalshaReadOnly: try evaluate(name, arguments)
-        case .script: try Scripting(cache: api.scripts).manage(arguments)
+        case .script: try Scripting(cache: api.scripts).manage(arguments, for: login.caller)
 
         case .publish: .query(.publish(try channels.message(arguments), then: nil))
         case .subscribe, .psubscribe: try subscribe(arguments, toPatterns: name == .psubscribe)
         case .unsubscribe, .punsubscribe:
             .query(.change(.remove(Array(arguments.dropFirst()), arePatterns: name == .punsubscribe)))
-        case .pubsub:
-            try SubscriptionQuestions.command(arguments) { [caller = isAtomic ? login.caller : nil] in
-                caller?.may(ChannelMessage.Audience.atomic.operation(.subscribe, on: $0)) != false
-            }
+        case .pubsub: try channels.question(arguments)
 
         case .info: ServerInfo.command(arguments, at: api, port: client.endpoint.port, for: login.caller)
         case .time: .reply(Reply(time: api.wallClock()))
@@ -282,7 +279,9 @@ struct Session {
 
     // MARK: Channels
 
-    private var channels: ChannelCommands { ChannelCommands(api: api, caller: login.caller) }
+    private var channels: ChannelCommands {
+        ChannelCommands(api: api, caller: login.caller, database: client.database.number)
+    }
 
     /// Whether the client could not tell the replies to most commands from messages.
     private var isOnlySubscriber: Bool { subscriber != nil && client.version == .resp2 }

@@ -123,7 +123,8 @@ extension RedisConnection {
             burst += delivery.byteCount / 64
             let message: ChannelMessage = delivery.shared.message
             // Since the subscription, its token may have been revoked, or the client may have logged in with another.
-            guard (try? api.gate.admit(message.audience.operation(.subscribe, on: message.channel), in: client)) != nil
+            guard (try? api.gate.admit(message.audience.operation(.subscribe, on: message.channel), in: client)) != nil,
+                message.reaches(session.login.caller)
             else { continue }
             guard message.audience != .atomicPorts else {
                 Reply.status(String(buffer: message.payload)).encode(as: pipeline.writtenVersion, into: &output.buffer)

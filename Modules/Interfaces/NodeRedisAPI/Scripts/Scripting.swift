@@ -60,7 +60,7 @@ struct Scripting {
     }
 
     /// `SCRIPT`
-    func manage(_ arguments: [ByteBuffer]) throws(CommandError) -> Command {
+    func manage(_ arguments: [ByteBuffer], for caller: Requester?) throws(CommandError) -> Command {
         switch (arguments[1].keyword, arguments.count) {
         case ("load", 3):
             return .reply(.string(try load(arguments[2])))
@@ -69,6 +69,10 @@ struct Scripting {
         case ("flush", _):
             guard arguments.count == 2 || arguments.count == 3 && ["async", "sync"].contains(arguments[2].keyword)
             else { throw CommandError("SCRIPT FLUSH only support SYNC|ASYNC option") }
+            guard caller?.isUnlimited != false else {
+                throw CommandError(
+                    "all clients share the scripts, so only an administrator flushes them", code: "NOPERM")
+            }
             cache.removeAll()
             return .query(.poll(.flushScripts) { _ in .reply(.ok) })
         case ("kill", 2):
