@@ -167,6 +167,15 @@ import Testing
         let plain = await toystoreProgram(["archive", folder.path], environment: environment)
         #expect(plain.status == .usage && plain.complaint.contains("unset TOYSTORE_ARCHIVE_KEY_FILE"))
     }
+
+    @Test func `with the variable's key, a backup in place of the archive is refused`() async throws {
+        let place = folder.path + "/replaced"
+        try FileManager.default.createDirectory(atPath: place, withIntermediateDirectories: true)
+        try Data().write(to: URL(fileURLWithPath: place + "/manifest"))
+        let outcome = await toystoreProgram(
+            ["restore", place, "--verify"], environment: ["TOYSTORE_ARCHIVE_KEY_FILE": folder.path + "/key"])
+        #expect(outcome.status == .usage && outcome.complaint.contains("unset TOYSTORE_ARCHIVE_KEY_FILE"))
+    }
     #endif
 
     @Test func `the backup of a standby is refused before it creates a directory`() async throws {

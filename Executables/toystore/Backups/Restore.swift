@@ -52,7 +52,7 @@ struct Restore: Verb {
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
-        let kind = try check()
+        let kind = try check(hasKeyVariable: console.environment[ArchiveOptions.keyVariable]?.isEmpty == false)
         let scope = try options.scope(on: console)
         switch kind {
         case .backup where verify:
@@ -78,7 +78,7 @@ struct Restore: Verb {
     }
 
     /// Returns what the place has, if the options fit that and each other.
-    private func check() throws(CommandFailure) -> PlaceKind {
+    private func check(hasKeyVariable: Bool) throws(CommandFailure) -> PlaceKind {
         func require(_ condition: Bool, else message: String) throws(CommandFailure) {
             guard condition else { throw CommandFailure(.usage, message) }
         }
@@ -95,11 +95,16 @@ struct Restore: Verb {
             else: "--follow applies everything, from the latest point on. It takes no --at, --table, --atomic-db, "
                 + "--as-writes, --revive, --no-revive or --no-tokens.")
         let needsArchive = follow || !point.isUnused || archive.archiveKeyFile != nil
-        let kind = try PlaceKind(of: place, prefersArchive: needsArchive)
+        let kind = try PlaceKind(of: place, prefersArchive: needsArchive || hasKeyVariable)
         try require(
             kind == .archive || !needsArchive,
             else: "\(place) is a backup, which has only one time. --at, --named-backup, --follow and "
                 + "--archive-key-file need an archive.")
+        // Whoever can write to the place of an encrypted archive could have put it there.
+        try require(
+            kind == .archive || !hasKeyVariable,
+            else:
+                "\(place) is a backup, which no key protects. If you expect that, unset \(ArchiveOptions.keyVariable).")
         try require(
             kind == .backup || !acceptDamage,
             else: "--accept-damage is for a backup. --verify shows the times and parts that an archive has lost, and "

@@ -10,11 +10,13 @@ package struct ArchiveOptions: ParsableArguments {
         completion: .file())
     package var archiveKeyFile: String?
 
+    package static let keyVariable: String = "TOYSTORE_ARCHIVE_KEY_FILE"
+
     package init() {}
 
     package func cipher(on console: Console) throws(ArchiveFailure) -> (any Cipher)? {
         if let archiveKeyFile { return try ArchiveKey.cipher(fromFile: archiveKeyFile) }
-        let variable = "TOYSTORE_ARCHIVE_KEY_FILE"
+        let variable: String = Self.keyVariable
         guard let path = console.environment[variable], !path.isEmpty else { return nil }
         do throws(ArchiveFailure) {
             return try ArchiveKey.cipher(fromFile: path)
