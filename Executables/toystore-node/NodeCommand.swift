@@ -32,6 +32,9 @@ struct NodeCommand: AsyncParsableCommand {
                 toystore-node --host 127.0.0.1
                 toystore-node --host 127.0.0.2 --seed 127.0.0.1
                 toystore-node --host 127.0.0.3 --seed 127.0.0.1
+              Two machines in a network in which you trust everybody:
+                toystore-node --host 10.0.0.1 --insecure
+                toystore-node --seed 10.0.0.1
               Check a configuration file without starting a node:
                 toystore-node --config node.yaml --print-config
             """,
@@ -57,12 +60,13 @@ struct NodeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var configuration = try DaemonConfiguration.load(
+        var configuration = try await DaemonConfiguration.loadFollowingSeeds(
             arguments: arguments, environment: ProcessInfo.processInfo.environment,
             readFile: { path throws(TextFile.Failure) in try TextFile.read(path) })
         if printConfig {
             print(configuration.yaml, terminator: "")
         } else {
+            try configuration.checkExposure()
             try configuration.checkSecurityFiles()
             try configuration.checkSentinel()
             try await configuration.openArchive()

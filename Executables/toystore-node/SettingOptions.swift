@@ -16,6 +16,10 @@ struct SettingOptions<Section: SettingSection>: ParsableArguments, CustomReflect
         let container = try decoder.container(keyedBy: OptionName.self)
         for setting in Section.settings {
             let name = OptionName(stringValue: setting.key)
+            guard !setting.isSwitch else {
+                given[setting.key] = try container.decode(Flag<Bool>.self, forKey: name).wrappedValue ? ["on"] : nil
+                continue
+            }
             given[setting.key] =
                 setting.isRepeatable
                 ? try container.decode(Option<[String]>.self, forKey: name).wrappedValue
@@ -41,7 +45,8 @@ private struct OptionName: CodingKey {
 
 extension Setting {
     fileprivate var option: Any {
-        isRepeatable
+        guard !isSwitch else { return Flag<Bool>(wrappedValue: false, name: flags, help: ArgumentHelp(summary)) }
+        return isRepeatable
             ? Option<[String]>(
                 wrappedValue: [], name: flags, parsing: .singleValue, help: help, completion: completionKind)
             : Option<String?>(name: flags, help: help, completion: completionKind)

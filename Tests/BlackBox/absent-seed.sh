@@ -58,7 +58,7 @@ new_port
 arguments=(--port "$port" --data-dir "$folder/far")
 start far "${arguments[@]}" --seed "127.0.0.1:$seed" --seed 192.0.2.1
 is_refused --host
-start far "${arguments[@]}" --host 0.0.0.0 --advertise localhost --seed '[2001:db8::1]'
+start far "${arguments[@]}" --host 0.0.0.0 --insecure --advertise localhost --seed '[2001:db8::1]'
 is_refused --advertise
 start far "${arguments[@]}" --seed far.test
 says far 'waiting for a seed' 20
@@ -70,7 +70,7 @@ says far 'waiting for a seed: .*connection refused' 20
 stops far
 echo "a node with a loopback address accepts only seeds on its own machine"
 
-start far --port "$port" --data-dir "$folder/member" --host 0.0.0.0 --advertise 192.0.2.1
+start far --port "$port" --data-dir "$folder/member" --host 0.0.0.0 --insecure --advertise 192.0.2.1
 says far '^ready ' 20
 seed=$port
 ip address delete 192.0.2.1/32 dev lo

@@ -75,7 +75,12 @@ run_node() {
 run_node
 ends "$pid" 30
 ((status == 2)) && grep -q 'toystore secret FILE' "$folder/node.log" || fail "a missing secret is not explained" "$folder/node.log"
-run_node TOYSTORE_SECRET_FILE= TOYSTORE_DATA_DIR=/var/lib/toystore/plain
+for secret in '' none; do
+    run_node TOYSTORE_SECRET_FILE=$secret
+    ends "$pid" 30
+    ((status == 2)) || fail "with the secret \"$secret\", the node has ended with $status" "$folder/node.log"
+done
+run_node TOYSTORE_SECRET_FILE=none TOYSTORE_INSECURE=on TOYSTORE_DATA_DIR=/var/lib/toystore/plain
 eventually curl -sf -m 10 http://127.0.0.1:7401/v1/cluster
 kill_now "$pid"
 rm -r "$image/var/lib/toystore/plain"

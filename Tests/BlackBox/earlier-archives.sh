@@ -12,9 +12,9 @@ for record in "$root"/Tests/EarlierReleases/{archives-*,*/archives}.tar.gz; do
     succeeds archive --verify
     succeeds "$toystore" secret secret
     admin ca >ca.pem || fail "there is no CA"
-    # A node that gets its secret later serves plaintext too.
+    # Only a node that gets its secret later can serve plaintext too.
     open restored && close
-    open restored --secret-file secret
+    open restored --secret-file secret --keep-plaintext
     succeeds restore --secret-file secret
     groups check
     prints '^first second \$-1$' resp 7402 'MGET kept changed deleted'

@@ -30,7 +30,7 @@ says collector listening 60
 
 start n1 --host ::1 --port 7400 --data-dir "$folder/n1" --partitions 16 --otlp-endpoint 'http://[::1]:4318'
 says n1 '^ready .*rpc=\[::1\]:7400 http=\[::1\]:7401' 60
-start n2 --host :: --advertise ::1 --port 7410 --data-dir "$folder/n2" --seed '[::1]:7400'
+start n2 --host :: --insecure --advertise ::1 --port 7410 --data-dir "$folder/n2" --seed '[::1]:7400'
 says n2 '^ready .*rpc=\[::1\]:7410' 60
 # Another spelling of the address, through a configuration file that the node has written itself.
 "$node_program" --host 0:0:0:0:0:0:0:1 --port 7420 --data-dir "$folder/n3" --seed ::1 --print-config >"$folder/n3.yaml"

@@ -41,8 +41,8 @@ fi
 
 # start_node INDEX OPTION…
 start_node() {
-    on "$1" "$node_program" --name "n$1" --host "10.77.0.$1" --seed all.test --data-dir "$folder/n$1" "${@:2}" \
-        >"$folder/n$1.log" 2>&1 </dev/null &
+    on "$1" "$node_program" --name "n$1" --host "10.77.0.$1" --insecure --seed all.test --data-dir "$folder/n$1" \
+        "${@:2}" >"$folder/n$1.log" 2>&1 </dev/null &
     started+=("$!")
 }
 for index in 1 2 3; do start_node "$index" --expect 3; done

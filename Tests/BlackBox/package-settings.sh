@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # runs: release
-# The commands in the settings of the Debian package close its node, which says until their last one that it is open.
+# The commands in the settings of the Debian package close its node.
 # The launcher for other supervisors reads those settings as systemd does.
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
@@ -28,7 +28,6 @@ systemctl() {
     node_program=launch start node
     says node '^ready ' 60
 }
-warning='open despite its secret.*toystore security require'
 
 systemctl start
 says node "^ready .* members=1 atomic=127.0.0.1:$((port + 3)) sentinel=127.0.0.1:$((port + 4))\$" 0
@@ -37,18 +36,12 @@ says node "^ready .* members=1 atomic=127.0.0.1:$((port + 3)) sentinel=127.0.0.1
     fail "the launcher takes a Sentinel port that is in use"
 succeeds toystore put greeting hello
 mapfile -t commands < <(sed -n 's/^#   //p' toystore-node.env)
-for command in "${commands[@]::${#commands[@]}-1}"; do succeeds eval "$command"; done
+refused 2 'with --insecure' "$with_settings" toystore-node.env toystore-node --host 192.0.2.1
+for command in "${commands[@]}"; do succeeds eval "$command"; done
 cp toystore/secret secret
-says node "warning.*$warning" 0
-prints "$warning" admin status
-prints "$warning" admin token create app
-eventually admin status --check
-
-succeeds eval "${commands[-1]}"
 prints tls-required curl -s "http://127.0.0.1:$((port + 1))/v1/kv/greeting"
 prints 'requires TLS' redis-cli -p $((port + 3)) lrange jobs 0 -1
 prints '^hello$' admin get greeting
-succeeds admin status
-systemctl restart
-! grep "$warning" out node.log || fail "a closed node says that it is open"
+eventually admin status --check
+prints '^TLS is required' admin security
 echo "the package's settings close its node, and are read with any line ends"

@@ -99,10 +99,10 @@ begin_load failover
 succeeds "$toystore" secret secret
 for index in 1 2 3; do cp secret "secret$index"; done
 refused 3 'does not answer with TLS' admin security require
-roll '--secret-file secret@'
-# A node that joins with the secret follows the cluster, and does not end its plaintext.
+roll '--secret-file secret@ --keep-plaintext'
+# A node that joins with these options follows the cluster, and does not end its plaintext.
 new_port
-start late --port "$port" --engine memory --seed "127.0.0.1:${ports[1]}" --secret-file secret
+start late --port "$port" --engine memory --seed "127.0.0.1:${ports[1]}" --secret-file secret --keep-plaintext
 says late '^ready ' 60
 eventually curl -fsS "http://127.0.0.1:$((port + 1))/v1/cluster"
 says late 'warning.*open despite its secret' 10

@@ -27,7 +27,7 @@ targets=()
 for index in 1 2 3 4; do
     seed=()
     ((index > 1)) && seed=(--seed 10.0.0.1)
-    start "node$index" --host "10.0.0.$index" --data-dir "$folder/node$index" ${seed[@]+"${seed[@]}"}
+    start "node$index" --host "10.0.0.$index" --insecure --data-dir "$folder/node$index" ${seed[@]+"${seed[@]}"}
     says "node$index" '^ready ' 60
     targets+=(--target "10.0.0.$index:7400")
 done
@@ -35,7 +35,7 @@ programs=$node_program
 node_program=$folder/node5
 printf '#!/bin/sh\nexec nsenter --target %s --net "%s" "$@"\n' "$holder" "$programs" >"$node_program"
 chmod +x "$node_program"
-start node5 --host 10.0.0.5 --data-dir "$folder/data5" --seed 10.0.0.1
+start node5 --data-dir "$folder/data5" --seed 10.0.0.1
 silent=$pid
 says node5 '^ready ' 60
 

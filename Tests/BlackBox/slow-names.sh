@@ -31,7 +31,7 @@ stops() {
     ((status == 0)) || fail "$1 has ended with $status on SIGTERM" "$folder/$1.log"
 }
 
-start n1 --port 7400 --engine memory --partitions 16 --host 0.0.0.0 --advertise own.test
+start n1 --port 7400 --engine memory --partitions 16 --host 0.0.0.0 --insecure --advertise own.test
 says n1 '^ready .*rpc=127.0.0.9:7400' 60
 names 127.0.0.10
 

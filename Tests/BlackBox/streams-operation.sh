@@ -64,7 +64,7 @@ echo "grants"
 stop_node 1
 succeeds "$toystore" secret secret
 admin ca >ca.pem || fail "there is no CA"
-serve 1 --secret-file secret
+serve 1 --secret-file secret --keep-plaintext
 new_token reader --read-table orders 2>warning
 new_token writer --write-table orders 2>warning
 as() { "$toystore" "${@:2}" --token-file "$1" --tls-ca ca.pem; }

@@ -284,8 +284,12 @@ import WireFormat
         func onDisk(_ configuration: inout ServerConfiguration) {
             (configuration.engine, configuration.dataDirectory) = (.log, folder.path())
         }
+        func keepingPlaintext(_ configuration: inout ServerConfiguration) {
+            onDisk(&configuration)
+            configuration.keepsPlaintext = true
+        }
         try await ServedNode.run(configure: onDisk) { _ in }
-        try await SecureNode.run(configure: onDisk) { node in
+        try await SecureNode.run(configure: keepingPlaintext) { node in
             let served = try await node.served.rpc(.statistics, asPeer: true) { StatisticsRequest().encode(into: &$0) }
             #expect(!served.flags.contains(.failure))
             let token = AccessToken(id: AccessTokenID(number: 1), name: "mine", grants: Grants(isAdministrator: true))

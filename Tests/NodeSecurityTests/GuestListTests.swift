@@ -12,7 +12,7 @@ import Testing
 /// The limits of connections, in virtual time.
 @Suite struct GuestListTests {
     private let loop = EmbeddedEventLoop()
-    private let logins = Logins { AccessTokenID(number: UInt64($0.readableBytes)) }
+    private let logins = Logins(keepsPlaintext: true) { AccessTokenID(number: UInt64($0.readableBytes)) }
     private let guests: GuestList
     private let token = AccessToken(id: AccessTokenID(number: 1), name: "app", grants: Grants(), expires: 1000)
 

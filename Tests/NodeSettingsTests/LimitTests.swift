@@ -187,6 +187,17 @@ import Testing
         #expect(refusal(["secret-file": ["s"], "tls-cert": ["c"], "tls-key": ["k"]]) == nil)
     }
 
+    @Test func `plaintext is only kept beside a secret`() {
+        #expect(refusal(["keep-plaintext": ["on"]])?.contains("--secret-file") == true)
+        #expect(refusal(["keep-plaintext": ["on"], "secret-file": ["s"]]) == nil)
+    }
+
+    @Test func `the variable of the secret can be none, but not empty`() throws {
+        #expect(
+            try load(variables: ["TOYSTORE_SECRET_FILE": "none"], file: "secret-file: s\n").server.secretFile == nil)
+        #expect(throws: ConfigurationFailure.self) { try load(variables: ["TOYSTORE_SECRET_FILE": ""]) }
+    }
+
     @Test func `an older version of TLS needs a secret, and is 1.2`() throws {
         #expect(refusal(["tls-min-version": ["1.2"]])?.contains("without --secret-file") == true)
         #expect(refusal(["secret-file": ["s"], "tls-min-version": ["1.1"]])?.contains("1.2, 1.3") == true)

@@ -4,8 +4,8 @@ import Testing
 
 @Suite struct PrintingTests {
     private let unsetSecurity =
-        "# secret-file: none\n# tls-cert: derived from the secret\n# tls-key: none\n# tls-ca: none\n"
-        + "tls-min-version: \"1.3\""
+        "# secret-file: none\ninsecure: \"off\"\nkeep-plaintext: \"off\"\n# tls-cert: derived from the secret\n"
+        + "# tls-key: none\n# tls-ca: none\ntls-min-version: \"1.3\""
 
     @Test func `the defaults are printed like this`() throws {
         #expect(
@@ -174,7 +174,9 @@ import Testing
             }
             flags["http-port"] = ["0"]
             flags["resp-port"] = ["0"]
-            let configuration = try load(flags)
+            var configuration = try load(flags)
+            // The file names the host that was chosen.
+            configuration.server.hostFollowsSeeds = false
             #expect(try load(file: configuration.yaml) == configuration, "seed \(seed)")
         }
     }

@@ -175,6 +175,22 @@ struct LifecycleTests {
         #expect(await failure { () async throws(ClientFailure) in try await node.get("k") } == .closed)
     }
 
+    @Test func `without a secret, a node does not listen for other machines unless it is insecure`() async throws {
+        var configuration = try ServerConfiguration.inMemory(host: "192.0.2.1")
+        func refusal() async -> String {
+            do {
+                await (try ToystoreNode.start(configuration, logger: quiet)).stop()
+                return "none"
+            } catch {
+                return "\(error)"
+            }
+        }
+        #expect(await refusal().contains("--insecure"))
+        // It then tries the address, which no machine has.
+        configuration.isInsecure = true
+        #expect(await refusal().contains("Choose one with --host"))
+    }
+
     @Test("An invalid configuration is rejected or clamped, and never crashes")
     func configurations() async throws {
         let changes: [@Sendable (inout ServerConfiguration) -> Void] = [

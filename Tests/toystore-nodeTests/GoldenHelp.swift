@@ -23,14 +23,18 @@ let goldenHelp = """
         toystore-node --host 127.0.0.1
         toystore-node --host 127.0.0.2 --seed 127.0.0.1
         toystore-node --host 127.0.0.3 --seed 127.0.0.1
+      Two machines in a network in which you trust everybody:
+        toystore-node --host 10.0.0.1 --insecure
+        toystore-node --seed 10.0.0.1
       Check a configuration file without starting a node:
         toystore-node --config node.yaml --print-config
 
     USAGE: toystore-node [<options>]
 
     ADDRESSES:
-      --host <host>           The address to listen on, which is also advertised to other nodes.
-                              (default: 127.0.0.1)
+      --host <host>           The address to listen on, which is also advertised to other nodes. With a
+                              seed on another machine, the default is the address by which the node
+                              reaches that. (default: 127.0.0.1)
       --advertise <host>      The address at which other nodes reach this one. (default: the host)
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
@@ -167,6 +171,10 @@ let goldenHelp = """
     SECURITY:
       --secret-file <file>    The cluster's secret, from toystore secret FILE. It turns on TLS, sealed
                               gossip and tokens. (default: none)
+      --insecure              Lets a node without a secret serve other machines. Anybody who reaches it
+                              can read and delete all data.
+      --keep-plaintext        Keeps a node that gets a secret open to everybody, until toystore
+                              security require.
       --tls-cert <file>       A certificate of your own for clients, with its chain, in PEM. (default:
                               derived from the secret)
       --tls-key <file>        The private key of that certificate. (default: none)

@@ -14,7 +14,7 @@ struct Security: Verb {
         abstract: "Show what is encrypted, or end plaintext for good.",
         usage: "toystore security [require [--force]] [<options>]",
         discussion: """
-            A cluster that was created without a secret serves plaintext beside TLS, even when all its nodes have one. \
+            In a cluster that was created without a secret, the nodes with --keep-plaintext serve plaintext beside TLS. \
             toystore security require ends that, and cannot be undone. It changes nothing while a member does not answer \
             over TLS, or while a client has used plaintext in the last \(PlaintextUser.quietSeconds) seconds.
             """)

@@ -69,7 +69,7 @@ struct SecurityReport: Encodable {
         let state =
             tlsRequired
             ? "TLS is required: all traffic is encrypted, gossip is sealed, and clients log in\n"
-            : "plaintext is served without a login, and gossip is not sealed, until toystore security require\n"
+            : "members with --keep-plaintext or without a secret serve everybody, until toystore security require\n"
         let parts =
             [state, memberTable(for: screen), useTable(for: screen), TokenReport.text(of: tokens, for: screen)]
             + notes.map { $0 + "\n" }

@@ -8,7 +8,7 @@ package struct ClientLogin: Sendable {
     package private(set) var token: ByteBuffer = ByteBuffer()
 
     /// Reads the files. An option wins over a variable, and `TOYSTORE_TOKEN` over `TOYSTORE_SECRET_FILE`. A token
-    /// without a CA is sent to nodes that this system's authorities vouch for.
+    /// without a CA is sent to nodes that this system's authorities vouch for. As at a node, the secret `none` is none.
     package init(
         secretFile: String?, tokenFile: String?, authorityFile: String?, environment: [String: String]
     ) throws(ClientFailure) {
@@ -18,7 +18,7 @@ package struct ClientLogin: Sendable {
         }
         let tokenText = variable("TOYSTORE_TOKEN").map { SmallFile(path: "TOYSTORE_TOKEN", bytes: Array($0.utf8)) }
         let hasToken = tokenFile != nil || tokenText != nil
-        if let path = secretFile ?? (hasToken ? nil : variable("TOYSTORE_SECRET_FILE")) {
+        if let path = secretFile ?? (hasToken ? nil : variable("TOYSTORE_SECRET_FILE")), path != "none" {
             tls = try .administrator(secretFile: path)
             return
         }

@@ -10,7 +10,7 @@ extension ServerConfiguration {
     ///   - seeds: The nodes through which to join a cluster, as `host`, `host:port` or `[address]:port`; the default
     ///     port is 7400. Without seeds, the node begins a new cluster.
     ///   - host: The address to listen on, at which other nodes and clients reach the node. With the default, all seeds
-    ///     must be on this machine.
+    ///     must be on this machine. Any but a loopback address needs `secretFile` or `isInsecure`.
     ///   - port: The port for peers, clients and gossip. With 0 the system chooses it, which suits only nodes that
     ///     are not seeds of others.
     /// - Throws: `configuration` if a seed is not a valid address.

@@ -11,7 +11,7 @@ import Synchronization
 /// process without a socket.
 ///
 /// ```swift
-/// let node = try await ToystoreNode.start(.init(data: "data", seeds: ["10.0.0.5"], host: "10.0.0.6"))
+/// let node = try await ToystoreNode.start(.init(data: "data", seeds: ["127.0.0.1"], port: 7410))
 /// try await node.put("hello", for: "greeting")
 /// let greeting = try await node.get("greeting").latest?.text
 /// await node.stop()

@@ -27,6 +27,7 @@ struct Welcome {
             if endpoint.host != usual.host { words += ["--host", endpoint.host] }
             if server.cluster != usual.cluster { words += ["--cluster", server.cluster] }
             if let file = server.secretFile { words += ["--secret-file", file] }
+            if server.isInsecure { words.append("--insecure") }
             rows.append(("Add a node", words.map(Self.quoted).joined(separator: " ")))
         }
         if configuration.atomicRedisEndpoint == nil, endpoint.port + 3 <= Endpoint.portLimit {

@@ -37,7 +37,7 @@ extension Configurable {
             layers.append(try ConfigurationFile<Self>(path: path, text: text(of: path, readFile)).layer())
         }
 
-        let given = GivenSettings(layers: layers)
+        let given = GivenSettings(layers: layers, emptyVariables: environment.filter(\.value.isEmpty).map(\.key))
         for setting in settings {
             try setting.checkAvailability(given)
         }

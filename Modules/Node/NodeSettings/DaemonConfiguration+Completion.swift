@@ -16,6 +16,8 @@ extension DaemonConfiguration {
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
+        server.hostFollowsSeeds = given.all("host").isEmpty && !server.seeds.isEmpty
+        try completeSecret(given)
         if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
         if let origin = given.all("tls-cert").first?.origin { certificateOrigin = origin }
         // The command line reads this variable too, so it may be set in the shell that starts a node.
@@ -43,6 +45,17 @@ extension DaemonConfiguration {
         return port
     }
 
+    /// An empty variable is most often a mistake of a script, so only the word `none` overrides a service's secret.
+    private mutating func completeSecret(_ given: GivenSettings) throws(ConfigurationFailure) {
+        let variable: String = SettingVariable.variable(of: "secret-file")
+        guard server.secretFile != nil || !given.emptyVariables.contains(variable) else {
+            throw ConfigurationFailure(
+                origin: .variable(variable),
+                problem: .conflict("is empty: set it to the file of the secret, or to none for a node without one"))
+        }
+        if server.secretFile == "none" { server.secretFile = nil }
+    }
+
     private func checkSecurity(_ given: GivenSettings) throws(ConfigurationFailure) {
         do {
             _ = try BuiltInCryptography.get()
@@ -56,9 +69,41 @@ extension DaemonConfiguration {
             }
         }
         if let flaw = server.flawOfCertificateFiles { throw given.conflict(flaw, at: "tls-cert", "tls-key", "tls-ca") }
+        guard server.secretFile != nil || !server.keepsPlaintext else {
+            throw given.conflict("it is for a node with --secret-file", at: "keep-plaintext")
+        }
         guard server.secretFile != nil || server.oldestTLSVersion == .tls13 else {
             throw given.conflict("a node without --secret-file does not use TLS", at: "tls-min-version")
         }
+    }
+
+    /// Loads the configuration of a node. Without a host, it gets the address by which it reaches its seeds.
+    package static func loadFollowingSeeds(
+        arguments: [String: [String]], environment: [String: String], readFile: (_ path: String) throws -> String
+    ) async throws(ConfigurationFailure) -> DaemonConfiguration {
+        // The file may be a pipe, which can be read only once.
+        var text: String?
+        func load(adding more: [String: [String]]) throws(ConfigurationFailure) -> DaemonConfiguration {
+            try Self.load(arguments: arguments.merging(more) { $1 }, environment: environment) { path in
+                let content: String = try text ?? readFile(path)
+                text = content
+                return content
+            }
+        }
+        let given: DaemonConfiguration = try load(adding: [:])
+        guard given.server.hostFollowsSeeds, let host = await SeedRoute.ownAddress(towards: given.server.seeds)
+        else { return given }
+        // The defaults of other settings depend on the host.
+        var routed: DaemonConfiguration = try load(adding: ["host": [host]])
+        routed.server.hostFollowsSeeds = true
+        return routed
+    }
+
+    /// Throws if the node would serve other machines without a secret, and nobody has asked for that. A supervisor
+    /// should not restart it. Such settings can still be printed.
+    package func checkExposure() throws(ConfigurationFailure) {
+        guard let flaw = server.flawOfExposure else { return }
+        throw ConfigurationFailure(origin: .flag(server.isInsecure ? "insecure" : "host"), problem: .conflict(flaw))
     }
 
     /// Throws if the files of the secret or of the certificate cannot be used. A supervisor should not restart the node

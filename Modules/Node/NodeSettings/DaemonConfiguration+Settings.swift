@@ -21,7 +21,9 @@ extension DaemonConfiguration: Configurable {
         package static let title = "Addresses"
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
-                "host", \.server.host, .host, "The address to listen on, which is also advertised to other nodes."),
+                "host", \.server.host, .host,
+                "The address to listen on, which is also advertised to other nodes. With a seed on another machine, "
+                    + "the default is the address by which the node reaches that."),
             Setting(
                 "advertise", \.server.advertisedHost, .host, default: "the host",
                 "The address at which other nodes reach this one."),
@@ -265,6 +267,14 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "secret-file", \.server.secretFile, .path(.file), default: "none",
                 "The cluster's secret, from toystore secret FILE. It turns on TLS, sealed gossip and tokens."),
+            Setting(
+                "insecure", \.server.isInsecure, .onOrOff,
+                "Lets a node without a secret serve other machines. Anybody who reaches it can read and delete all data."
+            ).asSwitch(),
+            Setting(
+                "keep-plaintext", \.server.keepsPlaintext, .onOrOff,
+                "Keeps a node that gets a secret open to everybody, until toystore security require."
+            ).asSwitch(),
             Setting(
                 "tls-cert", \.server.certificateFile, .path(.file), default: "derived from the secret",
                 "A certificate of your own for clients, with its chain, in PEM."),

@@ -23,6 +23,8 @@ extension SettingLayer {
 /// value would go unnoticed until the value that overrides it is removed.
 public struct GivenSettings: Sendable {
     let layers: [SettingLayer]
+    /// The variables that are set to an empty text, which gives no value.
+    var emptyVariables: [String] = []
 
     /// The maximum number of values of a repeatable setting.
     public static let repetitionLimit = 64

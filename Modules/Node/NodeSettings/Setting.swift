@@ -20,6 +20,8 @@ public struct Setting<Configuration: Configurable>: Sendable {
     /// The usual name, if it is not the key. A printed configuration has the key, so that earlier releases read it.
     private var laterName: String?
     private var aliases: [String] = []
+    /// Whether its flag has no value, and stands for `on`.
+    package private(set) var isSwitch: Bool = false
 
     let role: Role
     private let statedDefault: String?
@@ -156,6 +158,13 @@ extension Setting {
     func alsoNamed(_ alias: String) -> Setting {
         var setting = self
         setting.aliases.append(alias)
+        return setting
+    }
+
+    /// Returns the setting with a flag that has no value.
+    func asSwitch() -> Setting {
+        var setting = self
+        setting.isSwitch = true
         return setting
     }
 

@@ -6,7 +6,7 @@ import StateMachines
 /// A ledger only grows, and merges are commutative, associative and idempotent. So members agree once they have heard
 /// of each other, and an old disk or backup cannot undo a revocation or allow plaintext again.
 package struct AccessLedger: Hashable, Sendable {
-    /// Whether connections without TLS are served. A later case wins a merge.
+    /// Whether a member may serve connections without TLS. A later case wins a merge.
     package enum Plaintext: UInt8, Sendable {
         /// A new node has not heard from a member yet. It serves no plaintext.
         case undecided
@@ -14,10 +14,10 @@ package struct AccessLedger: Hashable, Sendable {
         case allowed
         case forbidden
 
-        /// What the operator has to know, who may believe that the secret alone has closed the cluster.
+        /// What the operator has to know, who may believe that the secret of one member has closed the cluster.
         package var warning: String? {
             guard self == .allowed else { return nil }
-            return "the cluster is open despite its secret: anybody who reaches a port can read and delete all data in "
+            return "TLS is not required yet: members with --keep-plaintext or without a secret serve everybody in "
                 + "plaintext, until you run toystore security require"
         }
     }

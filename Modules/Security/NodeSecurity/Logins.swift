@@ -19,9 +19,11 @@ final class Logins: Sendable {
     private let identify: @Sendable (ByteBuffer) -> AccessTokenID
     private let state: Mutex<State> = Mutex(State())
     private let allowsPlaintext: Atomic<Bool> = Atomic(false)
+    /// Whether the operator has asked this node to serve plaintext for as long as its ledger allows that.
+    private let keepsPlaintext: Bool
 
-    init(identifyingTokensBy identify: @escaping @Sendable (ByteBuffer) -> AccessTokenID) {
-        self.identify = identify
+    init(keepsPlaintext: Bool, identifyingTokensBy identify: @escaping @Sendable (ByteBuffer) -> AccessTokenID) {
+        (self.keepsPlaintext, self.identify) = (keepsPlaintext, identify)
     }
 
     var ledger: AccessLedger { state.withLock { $0.ledger } }
@@ -35,7 +37,7 @@ final class Logins: Sendable {
             let activeCount = state.active.count
             if let ledger { state.ledger = ledger }
             state.time = time
-            allowsPlaintext.store(state.ledger.plaintext == .allowed, ordering: .relaxed)
+            allowsPlaintext.store(keepsPlaintext && state.ledger.plaintext == .allowed, ordering: .relaxed)
             for (id, token) in state.active where state.ledger[id] != token.record || token.record.expires <= time {
                 token.invalidate()
                 (state.active[id], state.texts[id]) = (nil, nil)

@@ -43,16 +43,16 @@ package final class NodeGuard: Reception {
     ///   - oldest: The oldest version of TLS for HTTP and Redis.
     ///   - stored: What the node begins with. The caller writes it to `file` before the node opens a port.
     ///   - file: The file in the data directory.
+    ///   - keepsPlaintext: Whether to serve plaintext for as long as the ledger allows that.
     ///   - strangerLimit: The most connections without a login.
     ///   - logger: The node's log.
     package init(
         _ paths: CredentialPaths, names: [String], oldest: OldestTLSVersion, stored: StoredAccess, in file: AccessFile,
-        strangerLimit: Int,
-        logger: Logger
+        keepsPlaintext: Bool, strangerLimit: Int, logger: Logger
     ) throws(SecretFailure) {
         let cryptography = try BuiltInCryptography.get()
         files = try CredentialFiles(paths, names: names, oldest: oldest, cryptography: cryptography, logger: logger)
-        logins = Logins { cryptography.identity(ofToken: $0) }
+        logins = Logins(keepsPlaintext: keepsPlaintext) { cryptography.identity(ofToken: $0) }
         audit = AuditLog(logger: logger)
         guests = GuestList(
             logins: logins, signatures: Signatures(logins: logins, files: files, cryptography: cryptography),
@@ -63,8 +63,15 @@ package final class NodeGuard: Reception {
         if let warning { logger.warning("\(warning)") }
     }
 
-    /// A sentence for the log and the status, while the node serves plaintext.
-    package var warning: String? { logins.servesPlaintext ? AccessLedger.Plaintext.allowed.warning : nil }
+    /// A sentence for the log and the status, until the cluster requires TLS.
+    package var warning: String? {
+        guard logins.ledger.plaintext == .allowed else { return nil }
+        return logins.servesPlaintext
+            ? "the cluster is open despite its secret: anybody who reaches a port can read and delete all data in "
+                + "plaintext, until you run toystore security require"
+            : "this node refuses plaintext, but its cluster does not require TLS yet. Once all members have the secret, "
+                + "run toystore security require. Until then, it only works with the others if it has --keep-plaintext"
+    }
 
     /// Begins to watch the files and the connections. It ends with the event loop.
     package func watch(on eventLoop: any EventLoop) {
@@ -171,10 +178,10 @@ package final class NodeGuard: Reception {
                 try file.replace(with: StoredAccess($0, hasJoinedWithSecret: stored.hasJoinedWithSecret))
             }, queue: queue,
             adopt: { [self] ledger in
-                let hasServedPlaintext = logins.servesPlaintext
+                let before: AccessLedger.Plaintext = logins.ledger.plaintext
                 logins.update(to: ledger, at: time())
-                if hasServedPlaintext, !logins.servesPlaintext { logger.notice("TLS is required from now on") }
-                if !hasServedPlaintext, let warning { logger.warning("\(warning)") }
+                if before == .allowed, ledger.plaintext == .forbidden { logger.notice("TLS is required from now on") }
+                if before != .allowed, let warning { logger.warning("\(warning)") }
                 guests.sweep(at: eventLoop.now, secrets: files.credentials.secrets)
             }, describe: { [self] in description }, keyring: { [files] in files.credentials.keyring }, members: members,
             logger: logger)

@@ -50,6 +50,15 @@ struct DataDirectory {
         }
     }
 
+    /// Reads or writes a file of the directory.
+    func using<Value>(_ body: () throws(StorageFailure) -> Value) throws(StartFailure) -> Value {
+        do {
+            return try body()
+        } catch {
+            throw .dataDirectory("the data directory \(path) cannot be used: \(Self.explain(error, in: path))")
+        }
+    }
+
     /// Returns what the directory contains, without changing it.
     func contents() throws(StartFailure) -> DirectoryContents {
         do throws(StorageFailure) {

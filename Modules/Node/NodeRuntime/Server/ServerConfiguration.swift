@@ -42,8 +42,10 @@ public struct ServerConfiguration: Sendable {
     public var cluster = "toystore"
     /// The name of the node, or `nil` to derive it from the host and port.
     public var name: String?
-    /// The address to bind.
+    /// The address to bind. Unless it is a loopback address, the node needs ``secretFile`` or ``isInsecure``.
     public var host = Endpoint.standardHost
+    /// Whether nobody has chosen ``host``, so that it is the address by which the node reaches its seeds.
+    package var hostFollowsSeeds: Bool = false
     /// The address at which other nodes reach this one, or `nil` for `host`.
     public var advertisedHost: String?
     /// The port for peers, clients and gossip, or 0 to let the system choose.
@@ -186,6 +188,12 @@ public struct ServerConfiguration: Sendable {
     /// The file with the cluster's secret, from `toystore secret`, or `nil` to serve everybody in plaintext. It needs
     /// the package's trait `TLS`. The node follows changes of this file, and of those of a certificate.
     public var secretFile: String?
+    /// Whether a node without a secret may listen on an address that other machines reach. Anybody who reaches it can
+    /// then read and delete all data.
+    public var isInsecure: Bool = false
+    /// Whether a node with a secret also serves everybody in plaintext, if its cluster has run without a secret, and
+    /// until `toystore security require`.
+    public var keepsPlaintext: Bool = false
     /// The certificate that clients see, with its chain, in PEM; `nil` for one that the secret derives.
     public var certificateFile: String?
     /// The private key of that certificate, in PEM.

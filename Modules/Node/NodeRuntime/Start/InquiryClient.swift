@@ -18,6 +18,8 @@ struct InquiryClient: Sendable {
         var exchange: MembershipExchange?
         /// The note of a new node that is to create a cluster together with others.
         var note: FormationNote?
+        /// Whether the node's cluster has been declared insecure.
+        var isInsecure: Bool = false
     }
 
     /// The time limit for each step, so that an unreachable node does not delay the start much.
@@ -101,7 +103,9 @@ struct InquiryClient: Sendable {
         } catch {
             return Answer(finding: .silent("\(error)"))
         }
-        let answer = await ask(connection, sending: note)
+        let isInsecure: Bool = await connection.remote()?.features.contains(.insecure) == true
+        var answer = await ask(connection, sending: note)
+        answer.isInsecure = isInsecure
         await connection.close()
         return answer
     }

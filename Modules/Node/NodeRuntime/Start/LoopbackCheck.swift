@@ -34,7 +34,7 @@ struct LoopbackCheck {
 
     /// Resolves the names of peers, all at once. The stream ends without those that take longer than ``lookupTimeout``,
     /// or if its task is cancelled.
-    private static func addresses(of peers: [Endpoint]) -> AsyncStream<(Endpoint, String)> {
+    static func addresses(of peers: [Endpoint]) -> AsyncStream<(Endpoint, String)> {
         let (stream, continuation) = AsyncStream<(Endpoint, String)>.makeStream()
         let lookups = Task {
             await withDiscardingTaskGroup { group in

@@ -34,13 +34,15 @@ struct NodeLaunch {
         let bindHost: String = try await OwnAddress.bound(to: configuration.host)
         try checkPortNumbers()
         let (directory, contents): (DataDirectory, DirectoryContents) = try openDirectory()
+        let exposure: Exposure = try Exposure(of: configuration, at: bindHost, in: directory, with: contents)
         let security: NodeGuard? = try SecurityStart(configuration: configuration, bindHost: bindHost, logger: logger)
             .run(in: directory, with: contents)
         security?.watch(on: environment.group.next())
 
         let node: NodeID = contents.node ?? NodeID(high: .random(in: 0 ... .max), low: .random(in: 0 ... .max))
         let port: RPCPort = try await RPCPort(
-            of: node, at: bindHost, ring: contents.ring, security: security, environment)
+            of: node, at: bindHost, ring: contents.ring, security: security, isInsecure: exposure != .closed,
+            environment)
         var nameWatch: Task<Void, Never>?
         do throws(StartFailure) {
             try checkIsFree(configuration.httpPort, for: .http, at: bindHost)
@@ -58,11 +60,16 @@ struct NodeLaunch {
 
             let runner: NodeStartRunner = NodeStartRunner(
                 node: node, directory: directory, contents: contents, configuration: configuration, endpoint: endpoint,
-                loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), inquiries: port.inquiries,
+                loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), exposure: exposure,
+                inquiries: port.inquiries,
                 responder: port.responder, observers: environment.observers)
             let (home, unconfirmedSeeds): (NodeHome, [Endpoint]) = try await runner.run()
             let isFounder: Bool = !contents.isOfMember && home.record?.state == .up
             introduce(as: contents.isOfMember ? "continues in" : isFounder ? "has created" : "has joined")
+            if exposure != .closed, !LoopbackCheck.isLoopback(bindHost) {
+                logger.warning(
+                    "the cluster is insecure: anybody who reaches \(configuration.host) can read and delete all data")
+            }
             warnOfQuorums(above: home.ring.replicas)
 
             let assembly: NodeAssembly = NodeAssembly(

@@ -17,6 +17,7 @@ struct NodeStartRunner {
     let endpoint: Endpoint
     /// `nil` if other machines can reach this node.
     let loopback: LoopbackCheck?
+    let exposure: Exposure
     let inquiries: InquiryClient
     let responder: StartupResponder
     let observers: NodeObservers
@@ -57,6 +58,7 @@ struct NodeStartRunner {
             let open = seeds.filter { seed in asked.contains { $0.seed == seed && !$0.answer.finding.isConfirmed } }
             switch start.outcome {
             case .createCluster:
+                try exposure.admit(at: configuration.host, through: nil, in: directory)
                 return (try createCluster(), [])
             case .resume(let problems):
                 for problem in problems {
@@ -74,6 +76,7 @@ struct NodeStartRunner {
                     responder.setFormationRunner(formation)
                     break
                 }
+                try exposure.admit(at: configuration.host, through: answers[index], in: directory)
                 if let home = try await join(exchange, progress: &progress) { return (home, open) }
                 // The cluster exists, so the nodes that wait for it must not create another.
                 (formation, start.expected) = (nil, nil)
@@ -127,8 +130,7 @@ struct NodeStartRunner {
             membership.restart(node, bootID: UInt64.random(in: 0...UInt64.max), wasPublished: true, updateRecord)
         } else {
             // The seed may be on this machine, although other members are not.
-            let members = membership.records.filter { $0.effectiveState.isInRing }
-            try await loopback?.check(members.map { Endpoint(host: $0.host, port: Int($0.port)) }, role: "member")
+            try await checkLoopback(among: membership)
             let replaced: Replacement? = configuration.replacedMember.flatMap {
                 Replacement(of: $0, by: name, isInMemory: configuration.engine == .memory, in: membership)
             }
@@ -166,6 +168,8 @@ struct NodeStartRunner {
         if known.hasRemoved(node, consulting: exchanges.filter { $0.configuration == ring }.map(\.membership)) {
             throw StartFailure(.removed(directory: directory.path))
         }
+        // If no seed has resolved, the node has got a loopback address, which it must not announce to other machines.
+        if configuration.hostFollowsSeeds { try await checkLoopback(among: known) }
         try await reconsiderReplacement(in: known)
         if let before = known[node], before.name != name {
             try await rejectTakenName(in: known)
@@ -179,6 +183,11 @@ struct NodeStartRunner {
             observers.observe(.start(.changed(changes)))
         }
         return home
+    }
+
+    private func checkLoopback(among membership: Membership) async throws(StartFailure) {
+        let members: [Member] = membership.records.filter { $0.effectiveState.isInRing && $0.id != node }
+        try await loopback?.check(members.map(\.endpoint), role: "member")
     }
 
     private func create(_ membership: Membership, _ ring: RingConfiguration) throws(StartFailure) -> NodeHome {

@@ -88,7 +88,7 @@ struct OwnAddress: Sendable {
         return await NameLookups.shared.addresses(of: host).compactMap { Endpoint($0)?.host }
     }
 
-    private static func literal(_ host: String) -> String? {
+    static func literal(_ host: String) -> String? {
         guard let address = try? SocketAddress(ipAddress: host, port: 0) else { return nil }
         // The zone of a link-local address is not part of the canonical form.
         return Endpoint(address).map { $0.host + host.drop { $0 != "%" } }

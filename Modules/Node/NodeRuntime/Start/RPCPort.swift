@@ -24,11 +24,11 @@ struct RPCPort {
 
     /// Opens the port.
     init(
-        of node: NodeID, at bindHost: String, ring: RingConfiguration, security: NodeGuard?,
+        of node: NodeID, at bindHost: String, ring: RingConfiguration, security: NodeGuard?, isInsecure: Bool,
         _ environment: NodeEnvironment
     ) async throws(StartFailure) {
         let configuration: ServerConfiguration = environment.configuration
-        let hello: Hello = try Self.makeHello(for: node, configuration)
+        let hello: Hello = try Self.makeHello(for: node, configuration, features: isInsecure ? .insecure : [])
         var connections: RPCConfiguration = configuration.connections
         connections.handshakingConnectionLimit = min(
             connections.handshakingConnectionLimit, DescriptorLimit.current / 8)
@@ -37,7 +37,7 @@ struct RPCPort {
         dialer.encryption = security?.encryption
         self.dialer = dialer
         inquiries = InquiryClient(
-            as: try Self.makeHello(for: node, configuration, features: .inquiry), with: dialer,
+            as: try Self.makeHello(for: node, configuration, features: [.inquiry, .insecure]), with: dialer,
             on: environment.group.next())
 
         self.bindHost = bindHost

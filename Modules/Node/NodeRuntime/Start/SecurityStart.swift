@@ -25,42 +25,30 @@ struct SecurityStart {
         let paths = try configuration.credentialPaths()
         let file = AccessFile(in: directory.path, on: directory.fileSystem)
         let isMember = contents.isOfMember
-        let old = try using(directory) { () throws(StorageFailure) in isMember ? try file.read() : nil }
+        let old = try directory.using { () throws(StorageFailure) in isMember ? try file.read() : nil }
         switch (StoredAccess.start(from: old, isMember: isMember, hasSecret: paths != nil), paths) {
-        case (.guarded(let stored), let paths?):
+        case (.guarded(var stored), let paths?):
+            // With other members, this would cut off those that have no secret yet, and could not be undone.
+            if case .member(_, isAlone: true) = contents, !configuration.keepsPlaintext {
+                stored.ledger = stored.ledger.merging(AccessLedger(plaintext: .forbidden))
+            }
             let nodeGuard: NodeGuard
             do {
                 nodeGuard = try NodeGuard(
                     paths, names: names, oldest: configuration.oldestTLSVersion, stored: stored, in: file,
-                    strangerLimit: Self.strangerLimit, logger: logger)
+                    keepsPlaintext: configuration.keepsPlaintext, strangerLimit: Self.strangerLimit, logger: logger)
             } catch {
                 throw .configuration("\(error)")
             }
-            if stored != old { try using(directory) { () throws(StorageFailure) in try file.replace(with: stored) } }
+            if stored != old { try directory.using { () throws(StorageFailure) in try file.replace(with: stored) } }
             return nodeGuard
         case (.open, _):
-            if !isMember { try using(directory, file.remove) }
-            if !["127.", "::1", "::ffff:127."].contains(where: bindHost.hasPrefix) {
-                logger.warning(
-                    "anybody who reaches \(configuration.host) can read and delete all data: give the nodes a --secret-file"
-                )
-            }
+            if !isMember { try directory.using(file.remove) }
             return nil
         default:
             throw .configuration(
                 "the cluster of \(directory.path) requires TLS, so this node needs --secret-file. If the secret is lost, "
                     + "create one with toystore secret FILE, and restart all nodes with it")
-        }
-    }
-
-    private func using<Value>(
-        _ directory: DataDirectory, _ body: () throws(StorageFailure) -> Value
-    ) throws(StartFailure) -> Value {
-        do {
-            return try body()
-        } catch {
-            let reason = DataDirectory.explain(error, in: directory.path)
-            throw .dataDirectory("the data directory \(directory.path) cannot be used: \(reason)")
         }
     }
 

@@ -46,7 +46,7 @@ package struct ToystoreSystem: SystemUnderTest {
     package func command(for host: TestHost, among hosts: [TestHost]) -> NodeCommand {
         var arguments = [
             "--host", host.address, "--port", "\(host.port)", "--name", host.name, "--data-dir",
-            "\(host.directory)/data", "--partitions", "64", "--event-loops", "2",
+            "\(host.directory)/data", "--partitions", "64", "--event-loops", "2", "--insecure",
         ]
         for other in hosts where other.index != host.index {
             arguments += ["--seed", "\(other.address):\(other.port)"]
