@@ -174,9 +174,7 @@ import Testing
             }
             flags["http-port"] = ["0"]
             flags["resp-port"] = ["0"]
-            var configuration = try load(flags)
-            // The file names the host that was chosen.
-            configuration.server.hostFollowsSeeds = false
+            let configuration = try load(flags)
             #expect(try load(file: configuration.yaml) == configuration, "seed \(seed)")
         }
     }

@@ -21,12 +21,17 @@ private struct Kettle: Configurable, SettingSection {
 }
 
 @Suite struct CommandTests {
-    @Test(arguments: DaemonConfiguration.settings.map(\.key))
+    @Test(arguments: DaemonConfiguration.settings.filter { !$0.isSwitch }.map(\.key))
     func `every setting is a flag whose value reaches the configuration unchanged`(_ key: String) throws {
         let command = try NodeCommand.parse(["--\(key)", "a value"])
         #expect(command.arguments.filter { !$0.value.isEmpty } == [key: ["a value"]])
         #expect(!command.printConfig)
         #expect(try NodeCommand.parse(["--\(key)=-1"]).arguments[key] == ["-1"])
+    }
+
+    @Test(arguments: ["insecure", "keep-plaintext"]) func `a switch has no value`(_ key: String) throws {
+        let command = try NodeCommand.parse(["--\(key)", "--print-config"])
+        #expect(command.arguments.filter { !$0.value.isEmpty } == [key: ["on"]])
     }
 
     @Test func `the help has all settings that this build supports, and no others`() {

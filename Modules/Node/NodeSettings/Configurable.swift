@@ -30,14 +30,23 @@ extension Configurable {
         environment: [String: String] = [:],
         readFile: (_ path: String) throws -> String
     ) throws(ConfigurationFailure) -> Self {
+        try load(given(arguments: arguments, environment: environment, readFile: readFile))
+    }
+
+    /// Collects the values of all sources.
+    static func given(
+        arguments: [String: [String]], environment: [String: String], readFile: (_ path: String) throws -> String
+    ) throws(ConfigurationFailure) -> GivenSettings {
         var layers = [try flagLayer(arguments), try variableLayer(environment)]
         if let setting = settings.first(where: { $0.role == .file }),
             let path = try GivenSettings(layers: layers).values(of: setting.key, .path(.file)).last
         {
             layers.append(try ConfigurationFile<Self>(path: path, text: text(of: path, readFile)).layer())
         }
+        return GivenSettings(layers: layers, emptyVariables: environment.filter(\.value.isEmpty).map(\.key))
+    }
 
-        let given = GivenSettings(layers: layers, emptyVariables: environment.filter(\.value.isEmpty).map(\.key))
+    static func load(_ given: GivenSettings) throws(ConfigurationFailure) -> Self {
         for setting in settings {
             try setting.checkAvailability(given)
         }

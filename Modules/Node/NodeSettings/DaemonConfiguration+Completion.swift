@@ -16,7 +16,6 @@ extension DaemonConfiguration {
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
         server.certificateNames = allowedHosts + [advertisedRedisEndpoint?.host].compactMap(\.self)
-        server.hostFollowsSeeds = given.all("host").isEmpty && !server.seeds.isEmpty
         try completeSecret(given)
         if let origin = given.all("secret-file").first?.origin { secretFileOrigin = origin }
         if let origin = given.all("tls-cert").first?.origin { certificateOrigin = origin }
@@ -81,22 +80,16 @@ extension DaemonConfiguration {
     package static func loadFollowingSeeds(
         arguments: [String: [String]], environment: [String: String], readFile: (_ path: String) throws -> String
     ) async throws(ConfigurationFailure) -> DaemonConfiguration {
-        // The file may be a pipe, which can be read only once.
-        var text: String?
-        func load(adding more: [String: [String]]) throws(ConfigurationFailure) -> DaemonConfiguration {
-            try Self.load(arguments: arguments.merging(more) { $1 }, environment: environment) { path in
-                let content: String = try text ?? readFile(path)
-                text = content
-                return content
-            }
+        var given: GivenSettings = try Self.given(arguments: arguments, environment: environment, readFile: readFile)
+        var configuration: DaemonConfiguration = try load(given)
+        guard given.all("host").isEmpty, !configuration.server.seeds.isEmpty else { return configuration }
+        if let host = await SeedRoute.ownAddress(towards: configuration.server.seeds) {
+            // The defaults of other settings depend on the host.
+            given.layers.append(["host": [GivenValue(text: host, origin: .flag("seed"))]])
+            configuration = try load(given)
         }
-        let given: DaemonConfiguration = try load(adding: [:])
-        guard given.server.hostFollowsSeeds, let host = await SeedRoute.ownAddress(towards: given.server.seeds)
-        else { return given }
-        // The defaults of other settings depend on the host.
-        var routed: DaemonConfiguration = try load(adding: ["host": [host]])
-        routed.server.hostFollowsSeeds = true
-        return routed
+        configuration.server.hostFollowsSeeds = true
+        return configuration
     }
 
     /// Throws if the node would serve other machines without a secret, and nobody has asked for that. A supervisor

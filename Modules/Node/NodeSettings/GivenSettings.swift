@@ -22,7 +22,7 @@ extension SettingLayer {
 /// Only the strongest source counts for a setting, but the values from all sources are checked. Otherwise, an invalid
 /// value would go unnoticed until the value that overrides it is removed.
 public struct GivenSettings: Sendable {
-    let layers: [SettingLayer]
+    var layers: [SettingLayer]
     /// The variables that are set to an empty text, which gives no value.
     var emptyVariables: [String] = []
 
