@@ -49,7 +49,7 @@ echo "a reader cannot remove a trigger that was made with the secret"
 
 "$toystore" trigger audit --table orders --tls-ca chain.pem --token-file reader -- cat >audit.log 2>&1 </dev/null &
 started+=("$!")
-is_held() { admin trigger --table orders --list | grep "audit.* pid $1\$"; }
+is_held() { admin trigger --table orders --list --json | grep -w "pid $1"; }
 eventually is_held "${started[-1]}"
 audit=(timeout 60 "$toystore" trigger audit --table orders)
 refused 6 'the token reader has created.*--take-over' "${audit[@]}" --secret-file secret -- cat
