@@ -37,7 +37,9 @@ checksums() { find "$1" -type f -exec cksum {} + | sort; }
 
 succeeds "${client[@]}" fill orders 50
 redis 3 -n 1 RPUSH queue job-{1..300}
-redis 2 MSET cart/1 milk cart/2 tea other first
+redis 2 SET cart/1 milk
+redis 2 SET cart/2 tea
+redis 2 SET other first
 parts=(--table=orders --atomic-db=1)
 contents "${parts[@]}" >original
 await_point
@@ -50,7 +52,8 @@ done
 
 succeeds dynamodb delete-table --table-name orders
 redis 3 -n 1 FLUSHDB
-redis 2 MSET cart/1 wrong other second
+redis 2 SET cart/1 wrong
+redis 2 SET other second
 redis 2 DEL cart/2
 await_point
 refused 2 "archive's own cluster" restore --at "$before"

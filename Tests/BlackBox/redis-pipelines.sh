@@ -6,6 +6,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib/redis.sh"
 require_packages python3-venv && require_python_package "$venv" redis 'redis>=5' || exit 1
 
+export TOYSTORE_REDIS_MULTI=per-key
 start_flushable_cluster
 passes "$venv/bin/python" "$clients/order.py" 50 "${redis_ports[@]}"
 

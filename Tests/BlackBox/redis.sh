@@ -18,7 +18,7 @@ has_keys() { [[ $(cli 2 dbsize) == "$1" ]]; }
 statistics() { cli 1 --stat -i 0.1 | head -n 3; }
 
 start_redis redis
-check cases "$port" "$cases/like-redis.txt"
+check cases "$port" "$cases/like-redis.txt" "$cases/per-key.txt"
 for name in expiry scan; do check "$name" "$port"; done
 
 start_cluster 3 0
@@ -35,7 +35,7 @@ prints '^300 strings with [0-9]+ bytes' cli 3 --memkeys
 prints '^300 +[0-9.]+M +[0-9]+ +0 +[0-9]+ ' statistics
 check cases "$redis_port" "$cases/like-redis.txt" "$cases/unlike-redis.txt"
 for name in expiry scan interfaces library abuse; do check "$name" "$redis_port"; done
-prints '^"MSET' timeout 120 redis-benchmark -p "$redis_port" -t set,get,mset -n 200 -c 4 -P 4 -r 1000 --csv
+prints '^"GET' timeout 120 redis-benchmark -p "$redis_port" -t set,get -n 200 -c 4 -P 4 -r 1000 --csv
 
 prints '^OK$' cli 2 set greeting hello exat 4102444800
 prints '^hello$' "$toystore" get greeting
@@ -66,6 +66,13 @@ exec 3<>"/dev/tcp/127.0.0.1/$redis_port"
 kill -TERM "${pids[1]}"
 ends "${pids[1]}" 30
 ((status == 0)) || fail "n1 has ended with code $status" "$folder/n1.log"
+
+new_port
+start per-key --port "$port" --engine memory --redis-multi per-key
+says per-key '^ready ' 60
+check cases $((port + 2)) "$cases/per-key.txt"
+prints '^"MSET' timeout 120 redis-benchmark -p $((port + 2)) -t mset -n 200 -c 4 -P 4 -r 1000 --csv
+kill_now "$pid"
 
 new_port
 start off --port "$port" --engine memory --resp-port 0

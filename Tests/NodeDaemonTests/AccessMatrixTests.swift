@@ -168,7 +168,8 @@ import WireFormat
         try await SecureNode.run { node in
             let client = try await Role.neighbour.logIn(at: node)
             #expect(
-                try await client.redis("MSET z 1 k 1\r\nEXISTS z").hasSuffix("may not write this key\r\n:0\r\n+OK\r\n"))
+                try await client.redis("SET z 1\r\nDEL z k\r\nEXISTS z").hasSuffix(
+                    "may not write this key\r\n:1\r\n+OK\r\n"))
         }
     }
 

@@ -127,7 +127,7 @@ import Testing
     @Test func `a command with an unknown outcome for one key does not invite a retry because of another`() throws {
         node.failures[ByteBuffer(string: "a")] = .busy(retryAfterMilliseconds: 1)
         node.failures[ByteBuffer(string: "b")] = .timeout(required: 2, available: 1, outcome: .unknown)
-        let connection = try connect()
+        let connection = try TestConnection(to: node, configuration: .perKey)
         node.isHolding = true
         connection.send("MSET a 1 b 1")
         #expect((connection.release() + connection.release()).hasPrefix("-UNCERTAIN some keys may have been written"))

@@ -25,22 +25,22 @@ import Testing
         return cases
     }
 
-    @Test(arguments: ["like-redis", "unlike-redis"])
+    @Test(arguments: ["like-redis", "unlike-redis", "per-key"])
     func `each command gets its reply`(file: String) throws {
         let cases = try Self.cases(in: file)
         #expect(!cases.isEmpty)
         for each in cases {
-            let connection = try TestConnection()
+            let connection = try TestConnection(configuration: file == "per-key" ? .perKey : RedisAPIConfiguration())
             for (command, reply) in zip(each.commands, each.replies) {
                 #expect(connection.send(command) == reply, "\(each.title): \(command)")
             }
         }
     }
 
-    @Test(arguments: ["like-redis", "unlike-redis"])
+    @Test(arguments: ["like-redis", "unlike-redis", "per-key"])
     func `a pipeline gets the same replies if the node answers the latest request first`(file: String) throws {
         for each in try Self.cases(in: file) {
-            let connection = try TestConnection()
+            let connection = try TestConnection(configuration: file == "per-key" ? .perKey : RedisAPIConfiguration())
             connection.node.isHolding = true
             var replies = connection.send(text: each.commands.map { $0 + "\r\n" }.joined())
             while let last = connection.node.held.indices.last {

@@ -82,7 +82,8 @@ import Testing
     @Test func `a command that has written some keys does not invite a retry`() throws {
         node.failures[ByteBuffer(string: "b")] = .busy(retryAfterMilliseconds: 1)
         #expect(
-            try TestConnection(to: node).send("MSET a 1 b 2").hasPrefix("-UNCERTAIN some keys may have been written"))
+            try TestConnection(to: node, configuration: .perKey).send("MSET a 1 b 2").hasPrefix(
+                "-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `a long pipeline pauses, so that the event loop serves other sockets`() throws {

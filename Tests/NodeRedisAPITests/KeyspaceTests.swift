@@ -16,7 +16,9 @@ import Testing
         var configuration = RedisAPIConfiguration()
         configuration.flushesAll = flushesAll
         let connection = try TestConnection(to: node, configuration: configuration)
-        for number in [10, 1, 0] { connection.send("SELECT \(number)", "MSET a 1 b 1 c 1 d 1", "SADD e 1") }
+        for number in [10, 1, 0] {
+            connection.send("SELECT \(number)", "SET a 1", "SET b 1", "SET c 1", "SET d 1", "SADD e 1")
+        }
         node.pageSize = 2
         return connection
     }

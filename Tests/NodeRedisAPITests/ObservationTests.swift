@@ -75,7 +75,7 @@ import Tracing
         let subjects = seen.withLock { $0.lines }.map {
             $0.split(separator: "an hour: ")[1].split(separator: " is not")[0]
         }
-        #expect(subjects == ["RENAME", "CONFIG SET", "FROB", "FLUSHALL", "MULTI with several keys and INCR"])
+        #expect(subjects == ["RENAME", "CONFIG SET", "FROB", "FLUSHALL", "MULTI with several keys"])
         #expect(seen.withLock { $0.count == 7 && !$0.lines.joined().contains("secret") })
         for length in 1...20 {
             for letter in "abcdefghijklmnopqrstuvwxyz" { connection.send(String(repeating: letter, count: length)) }

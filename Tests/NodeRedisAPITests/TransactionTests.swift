@@ -8,14 +8,21 @@ import Testing
 
 @testable import NodeRedisAPI
 
+extension RedisAPIConfiguration {
+    /// That of `--redis-multi per-key`.
+    static var perKey: RedisAPIConfiguration {
+        var configuration = RedisAPIConfiguration()
+        configuration.runsTransactionsPerKey = true
+        return configuration
+    }
+}
+
 /// What the tables cannot show: other clients, time, failures, and the requests of a transaction.
 @Suite struct TransactionTests {
     private let node = FakeNode()
 
     private func connect(perKey: Bool = false) throws -> TestConnection {
-        var configuration = RedisAPIConfiguration()
-        configuration.runsTransactionsPerKey = perKey
-        return try TestConnection(to: node, configuration: configuration)
+        try TestConnection(to: node, configuration: perKey ? .perKey : RedisAPIConfiguration())
     }
 
     @Test func `a long transaction that only reads leaves the event loop, and a short one does not`() throws {
@@ -43,24 +50,43 @@ import Testing
 
     @Test func `a value and its expiry are one write, and a key that is only read gets no atomic operation`() throws {
         node.isHolding = true
-        _ = execute("MSET a 1 b 2", "EXPIRE a 9", "EXPIRE b 9", "GET c", "TTL c", on: try connect())
+        _ = execute("MSET a 1 b 2", "EXPIRE a 9", "EXPIRE b 9", "GET c", "TTL c", on: try connect(perKey: true))
         #expect(node.heldKeys == ["a", "b", "c"])
         #expect(node.held.map { if case .get = $0.request { true } else { false } } == [false, false, true])
         node.release()
         #expect(node.siblings(of: "a").map(\.expiry) == [node.wall + 9000])
     }
 
-    @Test(arguments: ["INCR b", "SET b 1 NX", "SETNX b 1", "EXPIRE b 9 GT", "HSET b f 1", "EVAL return 1 b"])
-    func `a write that depends on a value needs the setting if there is another key`(command: String) throws {
-        let refusal = execute("SET a 1", command, on: try connect())
-        #expect(refusal.hasPrefix("-EXECABORT ") && refusal.contains("--redis-multi per-key") && node.objects.isEmpty)
-        #expect(execute("SET a 1", command, on: try connect(perKey: true)).hasPrefix("*2|+OK|"))
+    @Test(arguments: [
+        "SET a 1;SET b 1", "SET {t}a 1;SET {t}b 1", "MSET a 1 b 1", "DEL a b", "SET a 1;EXPIRE b 9", "SET a 1;INCR b",
+        "SET a 1;EVAL return 1 b", "GET a;SET b 1", "GET a;GET b", "MGET a b",
+    ])
+    func `a transaction with several keys needs the setting`(commands: String) throws {
+        let lines: String = "MULTI;\(commands);".split(separator: ";").map { $0 + "\r\n" }.joined()
+        func reply(perKey: Bool) throws -> String {
+            let connection = try connect(perKey: perKey)
+            connection.send(text: lines)
+            return connection.send("EXEC")
+        }
+        #expect(try reply(perKey: false).hasPrefix("-CROSSSLOT MULTI with several keys") && node.objects.isEmpty)
+        #expect(try reply(perKey: true).hasPrefix("*"))
+    }
+
+    @Test(arguments: ["MSET a 1 b 1", "MSET {t}a 1 {t}b 1", "MSET a 1 a 2 b 1"])
+    func `an MSET with several keys needs the setting`(command: String) throws {
+        #expect(try connect().send(command).hasPrefix("-CROSSSLOT MSET with several keys") && node.objects.isEmpty)
+        #expect(try connect(perKey: true).send(command) == "+OK|" && node.objects.count == 2)
+    }
+
+    @Test func `an MSET with an invalid key writes no key`() throws {
+        #expect(
+            try connect(perKey: true).send("MSET a 1 '' 2").hasPrefix("-REFUSED a key must") && node.objects.isEmpty)
     }
 
     @Test func `a watched key counts as a key of the transaction`() throws {
         let connection = try connect()
         connection.send("WATCH a")
-        #expect(execute("SET b 1", on: connection).contains("MULTI with several keys and WATCH"))
+        #expect(execute("SET b 1", on: connection).contains("-CROSSSLOT MULTI with several keys"))
         #expect(connection.send("GET b") == "$-1|")
     }
 
@@ -92,7 +118,8 @@ import Testing
     @Test func `a failure of one key does not hide that another was written`() throws {
         node.failures[ByteBuffer(string: "b")] = .tooLarge(limit: 1)
         #expect(
-            execute("SET a 1", "SET b 1", on: try connect()).hasPrefix("-UNCERTAIN some keys may have been written"))
+            execute("SET a 1", "SET b 1", on: try connect(perKey: true)).hasPrefix(
+                "-UNCERTAIN some keys may have been written"))
     }
 
     @Test func `a key that was written, deleted and reaped since it was watched aborts`() throws {
@@ -163,7 +190,7 @@ import Testing
     }
 
     @Test func `an MSET with a value that is too large writes no key`() throws {
-        let connection = try connect()
+        let connection = try connect(perKey: true)
         connection.send("MULTI")
         let large = String(repeating: "x", count: node.valueByteLimit + 1)
         connection.send(text: "*5\r\n$4\r\nMSET\r\n$1\r\na\r\n$1\r\n1\r\n$1\r\nb\r\n$\(large.count)\r\n\(large)\r\n")

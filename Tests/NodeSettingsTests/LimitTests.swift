@@ -86,7 +86,7 @@ import Testing
             "max-value-size", accepted: ["1", "7MiB", "7340032", "7168KiB"],
             rejected: ["0", "7340033", "1GiB", "1MB", "1mib", "1 MiB", "1.5MiB", "9223372036854775807KiB", "KiB"]),
         Limit("redis-strict", accepted: ["on", "off"], rejected: words + ["true"]),
-        Limit("redis-multi", accepted: ["batches", "per-key"], rejected: words + ["perKey"]),
+        Limit("redis-multi", accepted: ["atomic", "per-key"], rejected: words + ["perKey"]),
         Limit("redis-outage", accepted: ["codes", "reconnect"], rejected: words + ["on"]),
         Limit("redis-flush", accepted: ["numbered", "all"], rejected: words + ["on"]),
         Limit("script-time-limit", accepted: ["10ms", "1m"], rejected: ["9ms", "61s", "5", "never"]),

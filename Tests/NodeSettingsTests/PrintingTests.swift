@@ -55,7 +55,7 @@ import Testing
                 timeout: "5s"
                 max-value-size: "1MiB"
                 redis-strict: "off"
-                redis-multi: batches
+                redis-multi: atomic
                 redis-outage: codes
                 redis-flush: numbered
                 script-time-limit: "2s"

@@ -117,7 +117,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("timeout", "250ms", "1m") { $0.server.timeout == .milliseconds(250) },
         Sample("max-value-size", "512KiB", "7MiB") { $0.server.valueByteLimit == 524_288 },
         Sample("redis-strict", "on", "off") { $0.isRedisStrict },
-        Sample("redis-multi", "per-key", "batches") { $0.redisMulti == .perKey },
+        Sample("redis-multi", "per-key", "atomic") { $0.redisMulti == .perKey },
         Sample("redis-outage", "reconnect", "codes") { $0.redisOutage == .reconnect },
         Sample("redis-flush", "all", "numbered") { $0.redisFlush == .all },
         Sample("script-time-limit", "200ms", "3s") { $0.server.scriptTimeLimit == .milliseconds(200) },

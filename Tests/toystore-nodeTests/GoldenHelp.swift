@@ -133,9 +133,9 @@ let goldenHelp = """
       --max-value-size <size> The maximum size of a value, such as 4096, 512KiB or 1MiB. (default: 1MiB)
       --redis-strict <on|off> Whether every write of a Redis client is atomic, and every read strict.
                               (default: off)
-      --redis-multi <batches|per-key>
-                              Which transactions of Redis clients may have several keys: mere batches,
-                              or all. Each key is atomic. (default: batches)
+      --redis-multi <atomic|per-key>
+                              Whether MULTI and MSET are atomic and have one key, or may have several
+                              and are atomic per key. (default: atomic)
       --redis-outage <codes|reconnect>
                               How commands fail at the atomic port in an outage: with explicit codes,
                               or so that clients retry. (default: codes)

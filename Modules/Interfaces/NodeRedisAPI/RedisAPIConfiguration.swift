@@ -47,7 +47,7 @@ public struct RedisAPIConfiguration: Sendable {
     }
     /// Whether every write is an atomic operation that never gives way, and every read is strict.
     package var isStrict = false
-    /// Whether any transaction may have several keys, and is then atomic only for each.
+    /// Whether a transaction or an `MSET` may have several keys, and is then atomic only for each.
     package var runsTransactionsPerKey = false
     /// Whether `FLUSHALL`, and `FLUSHDB` in database 0, are allowed.
     package var flushesAll = false

@@ -194,7 +194,7 @@ extension DaemonConfiguration: Configurable {
                 "Whether every write of a Redis client is atomic, and every read strict."),
             Setting(
                 "redis-multi", \.redisMulti, .choice,
-                "Which transactions of Redis clients may have several keys: mere batches, or all. Each key is atomic."),
+                "Whether MULTI and MSET are atomic and have one key, or may have several and are atomic per key."),
             Setting(
                 "redis-outage", \.redisOutage, .choice,
                 "How commands fail at the atomic port in an outage: with explicit codes, or so that clients retry."),

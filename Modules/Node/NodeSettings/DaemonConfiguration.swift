@@ -7,11 +7,11 @@ public import StateMachines
 ///
 /// ``Configurable/load(arguments:environment:readFile:)`` returns a complete configuration within all limits.
 public struct DaemonConfiguration: Sendable {
-    /// The transactions of Redis clients that may have several keys.
+    /// What the shared Redis port does with a transaction or an `MSET` that has several keys.
     package enum RedisMulti: String, CaseIterable, Sendable {
-        /// Those that watch nothing, and write nothing that depends on a value.
-        case batches
-        /// All, although they are atomic only for each key.
+        /// It refuses them, so all that it accepts is atomic.
+        case atomic
+        /// It accepts them, although they are atomic only for each key.
         case perKey = "per-key"
     }
 
@@ -49,7 +49,7 @@ public struct DaemonConfiguration: Sendable {
     package var sentinelName: String = "mymaster"
     /// Whether every write of a Redis client is atomic, and every read strict.
     package var isRedisStrict = false
-    package var redisMulti = RedisMulti.batches
+    package var redisMulti = RedisMulti.atomic
     package var redisFlush = RedisFlush.numbered
     package var redisOutage: RedisOutage = .codes
     package var invocationIDs: InvocationIDs = .trust

@@ -65,7 +65,8 @@ def a_database_has_folders_types_sizes_and_expiry(page):
         page.get_by_label("Database").select_option(db)
         expect(page.locator("#listing-outcome")).to_have_text("This database has no keys.")
         redis(
-            page.url, db, ("MSET", "a:b/c", db, "a:b/d", 1, "a:", 1, "a*/x", 1), ("HSET", "h", 'a",', "\\", "b", ","),
+            page.url, db, ("SET", "a:b/c", db), ("SET", "a:b/d", 1), ("SET", "a:", 1), ("SET", "a*/x", 1),
+            ("HSET", "h", 'a",', "\\", "b", ","),
             ("RPUSH", "l", 1, 1, 1), ("SADD", "s", 1), ("SET", "t", "12345", "EX", 7200), ("ZADD", "z", 1, "a", 2, "b"))
         press(page, "List")
         expect(page.locator("#listed li")).to_have_text([
@@ -93,7 +94,7 @@ def a_database_has_folders_types_sizes_and_expiry(page):
 def pages_of_folders_have_each_name_once(page):
     longest = "g" * (4096 - len("_db2/"))
     names = [*numbered("big/", range(120)), "big", "big0", "e:", "f/1", "f/2", "f:1", longest, "h"]
-    redis(page.url, "2", ("MSET", *flat((name, 1) for name in names)))
+    redis(page.url, "2", *(("SET", name, 1) for name in names))
     top = ["big", "big/", "big0", "e:", "f/", "f:", longest, "h"]
     for limit in (1, 3, 100):
         for reverse, expected in (("false", top), ("true", top[::-1])):
@@ -220,7 +221,7 @@ def a_shared_database_is_followed_and_edited_and_its_ballots_are_folded(page):
     go_to(page, "#keys/h?db=7")
     with page.expect_request("**/v1/changes?*"):
         page.get_by_role("switch", name="Live").check()
-    redis(page.url, "7", ("HSET", "h", "a", 1, "b", 2), ("MSET", "f:1", 1, "f:2", 2))
+    redis(page.url, "7", ("HSET", "h", "a", 1, "b", 2), ("SET", "f:1", 1), ("SET", "f:2", 2))
     expect(page.locator("#listed li")).to_have_text(["f:folder", "hhash2 fields"])
     expect_column(page, 2, [1, 2])
     page.get_by_label("Value", exact=True).fill('{"c": "3"}')

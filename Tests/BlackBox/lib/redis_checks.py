@@ -19,6 +19,13 @@ def expect(actual, expected, what):
         sys.exit(f"port {port}, {what}: got {actual!r:.300}, expected {expected!r:.300}")
 
 
+def fill(client, keys):
+    pipeline = client.pipeline(transaction=False)
+    for key in keys:
+        pipeline.set(key, 1)
+    pipeline.execute()
+
+
 def cases(*files):
     """Runs the tables of Tests/NodeRedisAPITests/Cases."""
     for line in (line.rstrip("\n") for file in files for line in open(file)):
@@ -47,7 +54,7 @@ def expiry():
     client.delete("a")
 
     keys = [f"brief:{number}" for number in range(4)]
-    client.mset({key: 1 for key in keys})
+    fill(client, keys)
     client.psetex(keys[0], 300, 1)
     client.pexpire(keys[1], 300)
     client.pexpireat(keys[2], int(time.time() * 1000) + 300)
@@ -64,12 +71,12 @@ def scan():
     """Checks that a scan returns the keys that exist throughout, while others come and go. Redis passes this too."""
     client = redis.Redis("127.0.0.1", port, socket_timeout=60)
     lasting = {b"scan:%d" % number for number in range(100)}
-    client.mset({key: 1 for key in lasting})
+    fill(client, lasting)
     cursor, found = None, set()
     while cursor != 0:
         cursor, page = client.scan(cursor or 0, match="scan:*", count=20, _type="string")
         found.update(page)
-        client.mset({f"scan:{cursor}:{number}": 1 for number in range(5)})
+        fill(client, (f"scan:{cursor}:{number}" for number in range(5)))
         client.delete(*(f"scan:{cursor}:{number}" for number in range(3)))
     expect(lasting - found, set(), "the keys that a scan has left out")
     client.delete(*client.scan_iter("scan:*"))
@@ -102,7 +109,8 @@ def library():
         expect(pipeline.execute()[1::2], [b"%d" % number for number in range(50)], "a pipeline")
 
         for what, call in {
-            "--redis-multi per-key": client.pipeline().set("never", 1).incr("other").execute,
+            "--redis-multi per-key": client.pipeline().set("never", 1).set("other", 1).execute,
+            "--redis-atomic-port": lambda: client.mset({"never": 1, "other": 1}),
             "--max-value-size": lambda: client.set("never", large + b"!"),
         }.items():
             try:

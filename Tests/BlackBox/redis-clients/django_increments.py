@@ -47,7 +47,8 @@ def increment(key, thread):
 
 spared, doomed = (counter_at("n1"), counter_at("n3")) if victim else ("counter", None)
 keys = [spared, doomed] if victim else [spared]
-cache.set_many(dict.fromkeys(keys, 0))
+for key in keys:
+    cache.set(key, 0)
 with ThreadPoolExecutor(8) as pool:
     threads = {key: [pool.submit(increment, key, thread) for thread in range(4)] for key in keys}
 

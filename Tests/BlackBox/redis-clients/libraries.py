@@ -47,9 +47,9 @@ async def coroutines():
 
 
 def pipelines():
-    pipeline = client.pipeline().set("a", 1).set("b", 2).expire("b", 1000).get("a").delete("a", "b")
+    pipeline = client.pipeline(transaction=False).set("a", 1).set("b", 2).expire("b", 1000).get("a").delete("a", "b")
     expect(pipeline.execute(), [True, True, True, b"1", 2], "a pipeline with several keys")
-    pipeline.incr("visits").expire("visits", 1000).incr("visits").delete("visits")
+    pipeline = client.pipeline().incr("visits").expire("visits", 1000).incr("visits").delete("visits")
     expect(pipeline.execute(), [1, True, 2, 1], "a pipeline with one key")
 
 
@@ -137,14 +137,16 @@ def dogpile_regions():
     expect([compute("a"), compute("b"), compute("a")], [1, 2, 1], "dogpile.cache")
     compute.invalidate("a")
     expect(compute("a"), 3, "dogpile.cache, invalidate")
-    region.set_multi({"a": 1, "b": 2})
+    region.set("a", 1)
+    region.set("b", 2)
     region.delete_multi(["a"])
-    expect(region.get_multi(["a", "b"]), [dogpile.cache.api.NO_VALUE, 2], "dogpile.cache, set_multi")
+    expect(region.get_multi(["a", "b"]), [dogpile.cache.api.NO_VALUE, 2], "dogpile.cache, delete_multi")
 
 
 async def aiocaches():
     async with aiocache.Cache(aiocache.Cache.REDIS, endpoint=host, port=port, namespace="aio") as cache:
-        await cache.multi_set([("a", [1]), ("b", 2)], ttl=1000)
+        await cache.set("a", [1])
+        await cache.set("b", 2, ttl=1000)
         expect([await cache.multi_get(["a", "b", "c"]), client.ttl("aio:b") > 900], [[[1], 2, None], True], "aiocache")
         expect([await cache.add("c", 1, ttl=1000), await cache.increment("c", 2)], [True, 3], "aiocache, add")
         expect([await cache.expire("c", 0), client.ttl("aio:c")], [True, -1], "aiocache, expire")

@@ -30,7 +30,7 @@ while ($line = trim((string) fgets(STDIN))) {
     throws($words[0], $line, fn () => connect()->rawCommand(...array_slice($words, 1)));
 }
 // phpredis replaces the text of this error.
-throws('', 'a transaction', fn () => connect()->multi()->incr('a')->incr('b')->exec());
+throws('', 'a transaction', fn () => connect()->multi()->set('a', 1)->set('b', 1)->exec());
 
 $container = new Illuminate\Container\Container();
 $servers = ['default' => ['host' => '127.0.0.1', 'port' => (int) $argv[1]]];

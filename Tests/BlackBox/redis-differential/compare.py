@@ -3,7 +3,7 @@
 Usage: compare.py SEED COUNT REDIS_PORT NODE_PORT…
 
 It empties the servers, and sends pipelines, each over a new connection to the next node. `DIFFERENCES` has all that may
-differ.
+differ. The nodes need `--redis-multi per-key`.
 """
 
 import socket

@@ -81,6 +81,11 @@ struct Session {
                 return try databases.command(command, arguments)
             case .value(let command, let shortcut):
                 if transaction.isOpen { return queue(known, arguments) }
+                if shortcut == .mset, !api.configuration.runsTransactionsPerKey,
+                    let refusal = Refusal(ofMSET: arguments)
+                {
+                    return refuse(refusal)
+                }
                 return try router.command(command, shortcut, arguments)
             case .other(let name):
                 if !name.subcommands.isEmpty, arguments.count > 1,
@@ -226,6 +231,8 @@ struct Session {
             return try plan.command(allowsAnyKeys: api.configuration.runsTransactionsPerKey)
         } catch {
             api.refusals.note(error, of: client)
+            // As in Redis Cluster.
+            guard error.code != .severalKeys else { throw CommandError(error.code, error.message) }
             throw Transaction.discarded(because: error.message)
         }
     }

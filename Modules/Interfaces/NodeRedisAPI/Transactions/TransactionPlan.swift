@@ -6,8 +6,7 @@ import RedisCommands
 
 /// Turns the commands of a transaction into one program for each key, and their results into the reply to `EXEC`.
 ///
-/// With one key, that is atomic. With several it is not, so they are allowed only if the transaction is a mere batch:
-/// nothing is watched, and nothing that it writes depends on what a key has.
+/// With one key, that is atomic. With several it is not, so the node has to allow them.
 struct TransactionPlan {
     /// The steps for one key.
     private struct Group {
@@ -42,8 +41,6 @@ struct TransactionPlan {
     private var indices: [ByteBuffer: Int] = [:]
     private var sources: [Source] = []
     private var messages: [Publications.Entry] = []
-    /// The first command that is more than a read, an unconditional write of a string, a delete or an expiry.
-    private var dependentCommand: String?
     private var hasScriptWithSeveralKeys = false
     /// The size of the scripts and of the known replies, which the size of the queued commands does not bound.
     private var addedBytes = 0
@@ -80,7 +77,6 @@ struct TransactionPlan {
         }
         let kind = kind(of: command, arguments)
         sources.append(.steps(parts.map { append($0.step, to: $0.key, as: kind, isRead: !command.isWrite) }))
-        if !Self.isIndependent(command, arguments) { dependentCommand = dependentCommand ?? command.name }
     }
 
     mutating func add(_ script: Program.Script, of caller: Requester?) throws(CommandError) {
@@ -92,7 +88,6 @@ struct TransactionPlan {
             groups[index].channels = channels
         }
         if script.hasSeveralKeys { hasScriptWithSeveralKeys = true }
-        if key != nil, !script.isReadOnly { dependentCommand = dependentCommand ?? "eval" }
     }
 
     /// Throws if the transaction has grown too large.
@@ -113,13 +108,7 @@ struct TransactionPlan {
     /// - Parameter allowsAnyKeys: Whether any transaction may have several keys, and is then atomic for each.
     func command(allowsAnyKeys: Bool) throws(Refusal) -> Command {
         if hasScriptWithSeveralKeys { throw .scriptWithSeveralKeys }
-        if groups.count > 1, !allowsAnyKeys, let cause = watches.isEmpty ? dependentCommand : "watch" {
-            throw Refusal(
-                "MULTI with several keys and \(cause.uppercased())",
-                because: "this port changes only one key atomically. If it is enough that each key is, start the nodes "
-                    + "with --redis-multi per-key, or send a pipeline without MULTI (in redis-py: transaction=False)"
-                    + Omission.atomicPort)
-        }
+        if groups.count > 1, !allowsAnyKeys { throw .transactionWithSeveralKeys }
         let conditions = watches.compactMap { $0.condition(at: router.wallClock()) }
         guard conditions.count == watches.count else { return .reply(.nullArray) }
         var operations: [KeyOperation] = []
@@ -212,20 +201,18 @@ struct TransactionPlan {
         }
     }
 
-    private static func isIndependent(_ command: ValueCommand, _ arguments: [ByteBuffer]) -> Bool {
+    /// Returns whether a command sets a string without a condition.
+    private static func overwrites(_ command: ValueCommand, _ arguments: [ByteBuffer]) -> Bool {
         switch KeyRouter.Shortcut(rawValue: command.name) {
-        case nil: !command.isWrite
         case .set: ((try? SetOptions(arguments.dropFirst(3)))?.condition ?? .always) == .always
-        case .expire, .pexpire, .expireat, .pexpireat: arguments.count == 3
-        case .get, .mget, .exists, .touch, .setex, .psetex, .mset, .del, .unlink, .getset, .getdel, .getex, .persist:
-            true
+        case .setex, .psetex, .mset: true
+        default: false
         }
     }
 
     private func kind(of command: ValueCommand, _ arguments: [ByteBuffer]) -> OperationOrder.Kind {
         guard command.isWrite else { return .read }
-        let isSet = [.set, .setex, .psetex, .mset].contains(KeyRouter.Shortcut(rawValue: command.name))
-        return isSet && !router.isStrict && Self.isIndependent(command, arguments)
+        return !router.isStrict && Self.overwrites(command, arguments)
             ? .plainWrite : OperationOrder.Kind(ofWrite: arguments)
     }
 
