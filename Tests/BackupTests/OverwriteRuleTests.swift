@@ -14,19 +14,19 @@ import Testing
         }.joined(separator: " ")
     }
 
-    @Test func `a recovery is incomplete if it leaves out what the cluster has never had`() {
+    @Test func `a recovery is incomplete unless the cluster has each copy`() {
         func recovery(revives: Bool?) -> String { verdicts(OverwriteRule(inOwnCluster: false, revives: revives)) }
-        #expect(recovery(revives: nil) == "fill emptied emptied! fill occupied! occupied occupied!")
+        #expect(recovery(revives: nil) == "fill emptied! emptied! fill occupied! occupied occupied!")
         #expect(recovery(revives: true) == "fill fill fill fill occupied! occupied occupied!")
         #expect(
             recovery(revives: false)
-                == "notRequested! notRequested notRequested! incomplete! occupied! occupied occupied!")
+                == "notRequested! notRequested! notRequested! incomplete! occupied! occupied occupied!")
     }
 
     @Test func `the cluster of the backup gets only what is named`() {
         #expect(
             verdicts(OverwriteRule(inOwnCluster: true, revives: nil))
-                == "notRequested notRequested notRequested incomplete! occupied occupied occupied")
+                == "notRequested! notRequested! notRequested! incomplete! occupied! occupied! occupied!")
         #expect(verdicts(OverwriteRule(replaces: false)) == "fill fill fill fill occupied! occupied! occupied!")
         #expect(verdicts(OverwriteRule(replaces: true)) == "fill fill fill fill fill fill fill")
     }

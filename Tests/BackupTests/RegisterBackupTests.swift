@@ -56,6 +56,16 @@ import VirtualDisk
         return TransferEntry(key: page, object: object)
     }
 
+    @Test func `a torn backup has version 4, and is still torn when it is read`() throws {
+        let directory = try BackupDirectory()
+        _ = try storePage(at: cluster.members[1])
+        var manifest = try cluster.backUp(into: directory).0
+        manifest.isTorn = true
+        try directory.commit(manifest)
+        #expect(version(of: manifest) == 4)
+        #expect(try directory.manifest() == manifest)
+    }
+
     @Test func `a backup with groups has version 3, and neither its reader nor a member restores a page`() throws {
         let (directory, member) = (try BackupDirectory(), cluster.members[1])
         let page = try storePage(at: member)

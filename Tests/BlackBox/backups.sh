@@ -88,7 +88,7 @@ echo "a flipped byte is found"
 each PUT b7 later
 each DELETE 'a[1-3]'
 each DELETE b8
-exits 0 'merged at the owners' restore "$backup"
+exits 1 'has left out 4 keys deleted since' restore "$backup"
 exits 0 '^later$' get b7 --r all
 exits 1 '' get a1 --r all
 "$toystore" reap --now >"$folder/reaping.log" 2>&1 &
@@ -150,7 +150,7 @@ ends "$reaping" 120
 is_reaped() { "$toystore" reap --now | grep '^no tombstones are left'; }
 eventually is_reaped
 exits 2 'use --as-writes' restore "$backup" --revive
-exits 0 '^4 keys in the quarantine of n1' restore "$backup"
+exits 1 '^4 keys in the quarantine of n1' restore "$backup"
 for key in a1 a2 a3 b8; do exits 1 '' get "$key" --r all; done
 exits 0 '^4 keys in the quarantine' quarantine
 exits 0 '1 key restored' quarantine --restore b8

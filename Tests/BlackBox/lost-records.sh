@@ -24,6 +24,7 @@ restart 1
 says n1 '^ready ' 60
 refused 3 'toystore repair --lost' "$toystore" export broken.jsonl
 refused 1 'the key with the token [0-9]+ is damaged' "$toystore" export rest.jsonl --skip-lost
+refused 1 'an earlier run has left out 1 damaged key' "$toystore" export rest.jsonl --resume --prefix ''
 (($(grep -c '"values"' rest.jsonl) == 20)) || fail "the export lacks intact keys" rest.jsonl
 refused 1 'the key with the token [0-9]+ is damaged' "$toystore" repair --lost
 prints 'has given up its damaged copies' "$toystore" repair --accept-loss
@@ -47,7 +48,7 @@ overwrite in-the-head 0 I
 restart 1
 says n1 '^ready ' 60
 refused 1 'database 1: .*No key could be read' "$toystore" export nothing.jsonl --atomic-db 1
-succeeds "$toystore" import nothing.jsonl --atomic-db 1 --replace
+refused 0 'only what was left' "$toystore" import nothing.jsonl --atomic-db 1 --replace
 is_whole
 echo "a database of which nothing is left has an empty export, which replaces it"
 

@@ -139,7 +139,7 @@ recovered "a disk comes from an image"
 # A new cluster stands for the side that gets the keys of the other one.
 rm keys.jsonl
 typed 0 'backup DIR'
-typed 0 'export keys.jsonl'
+typed 1 'export keys.jsonl'
 cluster_options+=(--archive "$folder/archive" --archive-every 1s)
 new_cluster 6
 typed 0 'import keys.jsonl'

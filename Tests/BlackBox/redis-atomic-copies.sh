@@ -83,7 +83,7 @@ has 6 original
 succeeds other import --atomic-db 7 moving
 for database in 3 7; do prints '^\+OK ([0-9]+) \1$' ask "SELECT $database" 'LINDEX ends 0' 'LINDEX ends -1'; done
 
-prints 'database 0 was left alone, because deleted keys could return' admin restore backup
+refused 1 'database 0 was left alone, because deleted keys could return' admin restore backup
 succeeds ask 'SELECT 1' 'SET new 1' 'SELECT 2' FLUSHDB
 refused 2 'because it has keys' other restore backup --atomic-db 1
 refused 2 'has keys' other import --atomic-db 1 small

@@ -76,6 +76,6 @@ for slip in "x redis://:hidden@127.0.0.1:$source" "redis:/:hidden@127.0.0.1:$sou
     refused 2 . "$toystore" import "${words[@]}"
     grep hidden out && fail "the password is printed"
 done
-mkdir saved: && succeeds "$toystore" export saved:/keys
+mkdir saved: && succeeds "$toystore" export saved:/keys --prefix ''
 succeeds "$toystore" import saved://keys
 echo "an import follows the rare cases too"

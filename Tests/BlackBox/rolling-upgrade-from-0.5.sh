@@ -30,7 +30,8 @@ enable_stream() {
 for index in 1 2 3; do
     upgrade "$index"
     ((index != 1)) || restores_in_place
-    ((index != 2)) || prints '"oneInstant" : false' "$new/toystore" backup mixed --json
+    ((index != 2)) || refused 3 'one instant: .*n3 runs a release' "$new/toystore" backup mixed
+    ((index != 2)) || prints '"oneInstant" : false' "$new/toystore" backup mixed --partial --json
     ((index != 2)) || prints 'n3 runs a release' enable_stream
     ((index != 2)) || refused 3 'n3 runs a release' "$new/toystore" streams
     ((index != 2)) || refused 3 'n3 runs a release' "$new/toystore" repair --lost

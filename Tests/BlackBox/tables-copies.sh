@@ -27,6 +27,8 @@ prints '"shards" : 128' "$toystore" tables --json
 prints '^exported 40 items$' "$toystore" export --table orders orders.gz
 refused 2 exists "$toystore" export --table orders orders.gz
 refused 1 'there is no table absent' "$toystore" export --table absent absent
+refused 1 'leaves out the table orders' "$toystore" export whole.jsonl
+succeeds "$toystore" export keys.jsonl --prefix ''
 prints '^the tables and databases are of one instant$' "$toystore" backup backup
 files=(backup/segments/table-*)
 prints '^table large has 6 items' "$toystore" backup backup
@@ -36,8 +38,8 @@ files=(backup/segments/table-*)
 ((${#files[@]} == 3)) || fail "the files of the earlier backup are left"
 (($(cat backup/segments/*.log | wc -c) < 100000)) || fail "the backup has the pages of the tables"
 succeeds "${client[@]}" delete large
-prints 'large was left alone, because deleted items could return' "$toystore" restore backup
-prints 'large was left alone' "$toystore" restore backup --as-writes ''
+refused 1 'large was left alone, because deleted items could return' "$toystore" restore backup
+refused 0 'large was left alone' "$toystore" restore backup --as-writes ''
 refused 1 'does not have the table absent' "$toystore" restore backup --table large --table absent
 kill_now "${pids[@]}"
 
@@ -72,7 +74,7 @@ has_one_shard() { other status | grep 'share 1 shard'; }
 eventually has_one_shard
 
 succeeds "${client[@]}" delete orders
-prints 'orders was left alone, because it was restored and deleted' other restore backup
+refused 1 'orders was left alone, because it was restored and deleted' other restore backup
 prints 'orders was restored' other restore backup --revive
 item() { echo "{\"Item\":{\"p\":{\"S\":\"new\"},\"s\":{\"N\":\"$1\"},\"v\":{\"N\":\"${2-0}\"}}}"; }
 # has TABLE FILE: fails unless a table of the other cluster has exactly the items of an export.

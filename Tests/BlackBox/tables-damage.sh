@@ -66,6 +66,7 @@ done
 damage 'tables have lost data'
 refused 3 ' --partial' "$toystore" backup partial
 prints 'only what was left of table second' "$toystore" backup partial --partial
+prints 'are not of one instant' "$toystore" backup partial --verify
 refused 3 'is kept.*table items' "$toystore" backup backup --partial
 refused 3 'add --accept-loss' "$toystore" restore backup --table items --replace
 prints 'no owner has' get second marked

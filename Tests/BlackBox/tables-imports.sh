@@ -91,7 +91,7 @@ succeeds gzip -t jobs.gz
 refused 0 '^imported 1 key$' run import jobs.gz --atomic-db 15
 succeeds jq -e '. == {exported: 1, omittedTables: ["users"], omittedAtomicDatabases: [3, 15]}' \
     <(run export /dev/null --json)
-succeeds run export all.jsonl
+refused 1 'only the plain keys' run export all.jsonl
 follow '(For its [a-z]+|everything)'
 succeeds ls table-users.jsonl atomic-{3,15}.jsonl cluster-backup
 echo "items come in as AWS writes them, and nothing is left out without a word"

@@ -69,6 +69,9 @@ prints '^0$' redis hget hash a
 succeeds "$toystore" put config good
 succeeds "$toystore" delete hidden
 succeeds "$toystore" backup backup
+succeeds "$toystore" restore backup
+succeeds "$toystore" delete config
+refused 1 'has left out 1 key deleted since the backup' "$toystore" restore backup
 succeeds "$toystore" put config bad
 tag=$(curl -si "$(url 1 /v1/kv/config)" | sed -nE 's/^ETag: ("[^"]+").*/\1/p')
 kill_now "${pids[1]}"

@@ -25,7 +25,7 @@ import Testing
                 node.answerBackups { _ in StoringNode.cluster(id: clusterID) }
                 node.write("x", at: "b", seconds: 1)
                 node.list { _ in ["b"] }
-                let output = await node.toystore("export", file, "--resume")
+                let output = await node.toystore("export", file, "--resume", "--prefix", "")
                 result = (output, try String(contentsOfFile: file, encoding: .utf8))
             }
         }
@@ -38,9 +38,19 @@ import Testing
         #expect(text.hasPrefix("\(Self.header)\n\(Self.page)\n{\"key\":\"b\""))
     }
 
-    @Test func `an export that cannot learn what it leaves out says so, and succeeds`() async throws {
-        let (output, _) = try await resume("")
-        #expect(output.status == .success && output.complaint.contains("leaves out any tables and atomic databases"))
+    @Test func `a whole export that cannot learn what it leaves out says so, and fails`() async throws {
+        try await StoringNode.run { node in
+            let output = await node.toystore("export", "-")
+            #expect(output.status == .no && output.complaint.contains("leaves out any tables and atomic databases"))
+        }
+    }
+
+    @Test(arguments: [#","next":"9""#, ""])
+    func `an export that has left out a damaged key fails again when it is resumed`(next: String) async throws {
+        let (output, text) = try await resume(
+            Self.header + "\n" + #"{"checkpoint":{"keys":0,"gaps":1\#(next)}}"# + "\n")
+        #expect(output.status == .no && output.complaint.contains("an earlier run has left out 1 damaged key"))
+        #expect(text.split(separator: "\n").last?.contains(#""gaps":1"#) == true)
     }
 
     @Test(arguments: [0, 4, 20])
@@ -48,7 +58,7 @@ import Testing
         let whole = Gzip().compress(Array("\(Self.header)\n\(Self.page)\n\(Self.end)\n".utf8), isLast: true)
         try await withFile(whole.dropLast(missing)) { file in
             try await StoringNode.run { node in
-                #expect(await node.toystore("export", file, "--resume").status == .success)
+                #expect(await node.toystore("export", file, "--resume", "--prefix", "").status == .success)
                 #expect(FileManager.default.contents(atPath: file)?.first == whole.first)
                 let output = await node.toystore("import", file)
                 #expect(output.status == .success && output.text.hasPrefix(missing == 0 ? "imported 1" : "imported 0"))

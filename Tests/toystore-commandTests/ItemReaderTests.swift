@@ -42,6 +42,12 @@ import Testing
         #expect(items == [Self.a] && reader.shortfall?.contains(field) == true)
     }
 
+    @Test func `the defects of an export are not an item, but an attribute of that name is`() throws {
+        let item = #"{"defects":{"M":{"gaps":{"N":"1"}}}}"#
+        let (items, reader) = try read(item + "\n" + #"{"defects":{"oneInstant":false,"gaps":2}}"#)
+        #expect(items == [item] && reader.defects == ExportDefects(isTorn: true, gaps: 2))
+    }
+
     @Test func `a scan that is cut off anywhere is rejected`() {
         for length in 1..<Self.scan.count {
             #expect(throws: LineFlaw.self) { try read(String(Self.scan.prefix(length))) }

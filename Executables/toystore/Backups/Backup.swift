@@ -22,7 +22,7 @@ struct Backup: Verb {
             --engine memory have no files to copy, and a data directory must allow hard links.
 
             All tables and all databases of the atomic Redis port are copied whole, as they are at one instant. If \
-            that is impossible, the report says so. --member leaves both out.
+            that fails, it begins them again once, and then gives up. --member leaves both out.
             """)
 
     @Argument(help: "The directory. It is created if it does not exist.", completion: .directory)
@@ -32,7 +32,11 @@ struct Backup: Verb {
         help: ArgumentHelp("Bytes per second from each member, such as 20MiB. (default: unlimited)", valueName: "size"),
         transform: ByteRate.parse)
     var rate: ByteRate?
-    @Flag(help: "Finish the backup even if it lacks a majority of the holders of some partitions, or data is lost.")
+    @Flag(
+        help: """
+            Finish the backup even if it lacks a majority of the holders of some partitions, data is lost, or the \
+            tables and databases are not of one instant. The backup records that.
+            """)
     var partial = false
     @Flag(help: "Only check the backup in the directory, without a cluster. Exits with 1 if it is damaged.")
     var verify = false

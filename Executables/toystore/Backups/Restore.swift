@@ -22,8 +22,8 @@ struct Restore: Verb {
             deleted if they have reaped tombstones since. It then goes to the quarantine of the node that --node \
             names: see toystore quarantine.
 
-            Exits with 1 if a key is too large for its owners, if damage has left something unread, or if another \
-            cluster is left without a table or a database of the backup.
+            Exits with 1 if it leaves out something of the backup: a key that was deleted since or is too large, what \
+            damage has left unread, a table or a database.
 
             To undo deletes, use --as-writes. It writes the backup's values again for the keys that have none now. \
             With --replace, it also undoes overwrites.

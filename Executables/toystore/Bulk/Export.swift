@@ -17,9 +17,9 @@ struct Export: Verb {
             into any cluster, whatever its replicas, partitions and hash. An export is not a snapshot: it has each key \
             as it was at some time during the export. If a prefix has few keys, the members read no others.
 
-            It leaves out the tables and the atomic databases, and without --prefix names them. toystore backup copies \
-            everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, without the table's \
-            definition. The items are of one instant, unless the report says otherwise.
+            It leaves out the tables and the atomic databases. Without --prefix, it names them and exits with 1. \
+            toystore backup copies everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, \
+            without the table's definition. It fails unless the items are of one instant.
 
             Of a table or a database that has lost data, it writes what is left, names the gaps, and exits with 1.
 
@@ -28,11 +28,13 @@ struct Export: Verb {
 
     @Argument(help: "A file that does not exist yet, a pipe, or - for the standard output.", completion: .file())
     var file: String
-    @Option(help: "Only keys that begin with this.") var prefix = ""
+    @Option(help: "Only the keys that begin with this. '' stands for all.") var prefix: String?
     @Option(help: "How the prefix is written.") var keyEncoding = KeyEncoding.text
     @Flag(help: "Continue the export in the file, if there is one. A finished one stays as it is.") var resume = false
     @Flag(help: "Leave out the keys that are damaged at too many owners, name them, and exit with 1.")
     var skipLost: Bool = false
+    @Flag(help: "With --table: finish even if the items are not of one instant. The last line then records that.")
+    var partial: Bool = false
     @Option(
         help: ArgumentHelp(
             "Export this database of the atomic Redis port instead, as it is at one instant.", valueName: "number"),
@@ -65,7 +67,9 @@ struct Export: Verb {
         var whyNotOneInstant: String?
 
         var tableText: String {
-            "exported \(Quantity.items(exported))\n" + RemoteSnapshot.verdict(on: "the items", lack: whyNotOneInstant)
+            "exported \(Quantity.items(exported))\n"
+                + RemoteSnapshot.verdict(
+                    on: "the items", isOneInstant: whyNotOneInstant == nil, because: whyNotOneInstant)
         }
 
         var text: String {
@@ -79,17 +83,18 @@ struct Export: Verb {
     func validate() throws {
         guard file != "-" || !resume else { throw ValidationError("--resume needs a file.") }
         guard
-            table == nil || atomicDb == nil && prefix.isEmpty && !resume && read.read == nil && read.primaryRead == nil
+            table == nil || atomicDb == nil && prefix == nil && !resume && read.read == nil && read.primaryRead == nil
         else {
             throw ValidationError("--table takes no --atomic-db, --prefix, --resume, --r or --pr.")
         }
+        guard table != nil || !partial else { throw ValidationError("--partial needs --table. See also --skip-lost.") }
         guard atomicDb == nil || !resume && read.read == nil && read.primaryRead == nil else {
             throw ValidationError("--atomic-db reads one instant, so it takes no --resume, --r or --pr.")
         }
     }
 
     func run(on console: Console) async throws(CommandFailure) {
-        let prefix = try keyEncoding.decode(prefix: prefix, on: console).bytes
+        let prefix = try keyEncoding.decode(prefix: self.prefix ?? "", on: console).bytes
         let kind = try ExportTarget.Kind(of: file, resuming: resume)
         var report = Report()
         if atomicDb != nil || table != nil, kind == .file, FileManager.default.fileExists(atPath: file) {
@@ -102,12 +107,17 @@ struct Export: Verb {
         if let table {
             console.ifInterrupted(say: "The export is incomplete.")
             let found = try await cluster.withMembers(on: console, to: "export the table \(table)") { links in
-                try await console.interruption.delaying { [file] in
-                    try await TableExport(name: table, links: links).write(to: file, kind, on: console)
+                try await console.interruption.delaying { [file, partial] in
+                    try await TableExport(name: table, links: links, isPartial: partial).write(
+                        to: file, kind, on: console)
                 }
             }
             report = Report(exported: found.count, oneInstant: found.lack == nil, whyNotOneInstant: found.lack)
             try show(report, gaps: found.gaps, after: kind, on: console)
+            guard found.lack == nil || partial else {
+                throw CommandFailure(
+                    .no, "tables have lost data, so the export is not of one instant. See toystore repair --lost.")
+            }
             return console.remark("toystore: the export leaves out the table's definition, which a backup has.\n")
         }
         if let atomicDb {
@@ -129,12 +139,12 @@ struct Export: Verb {
             }
             let found: KeyExport.Outcome = try await export.write(to: file, kind, resuming: resume, on: console)
             report.exported = found.count
-            skipped = found.skipped.map { "\($0) is damaged" }
+            skipped = found.gaps
             if found.wasComplete { report.wasComplete = true }
             if found.isClusterUnchecked { report.clusterIsUnchecked = true }
             if !found.missingMembers.isEmpty { report.missingMembers = found.missingMembers }
         }
-        guard prefix.readableBytes == 0 else { return try show(report, gaps: skipped, after: kind, on: console) }
+        guard self.prefix == nil else { return try show(report, gaps: skipped, after: kind, on: console) }
         console.ifInterrupted(say: "The export has all keys, but neither tables nor atomic databases.")
         let omissions = await ExportOmissions.find(in: cluster, on: console)
         if !omissions.tables.isEmpty { report.omittedTables = omissions.tables }
@@ -142,6 +152,9 @@ struct Export: Verb {
         report.omissionsAreUnknown = omissions.doubt
         defer { console.remark(omissions.text(at: cluster)) }
         try show(report, gaps: skipped, after: kind, on: console)
+        guard !omissions.isShortfall else {
+            throw CommandFailure(.no, "the export has only the plain keys. If you want only those, give --prefix ''.")
+        }
     }
 
     private func show(_ report: Report, gaps: [String], after kind: ExportTarget.Kind, on console: Console)

@@ -121,6 +121,7 @@ struct Import: Verb {
         }
         if !reader.unknownFields.isEmpty { report.ignoredFields = reader.unknownFields }
         try console.write(cluster.json ? report.json : report.text, effect: " The keys are imported.")
+        if let defects = reader.defects { console.remark(defects.text) }
         guard reader.isComplete else {
             throw CommandFailure(
                 .no, "\(reader.file.name) lacks some keys of its export. Complete it with toystore export --resume.")

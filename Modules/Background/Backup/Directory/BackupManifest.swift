@@ -35,6 +35,8 @@ public struct BackupManifest: Equatable, Sendable {
     /// The numbers of those that may have had keys, and were not copied whole.
     package var omittedDatabases: [Int] = []
     package var tables: BackedUpTables = BackedUpTables()
+    /// Whether its databases and tables are known not to be of one instant.
+    package var isTorn: Bool = false
 
     /// The files of its databases and tables.
     package var chunkedFiles: [any ChunkedFile] { databases + tables.files }
@@ -100,11 +102,15 @@ extension BackupManifest {
         case withRegisters
         /// Releases without groups reject it. They would restore heads and pages as keys.
         case withGroups
+        /// The same fields, of a backup that is torn. Releases up to 0.8 reject it. They would take it for whole.
+        case torn
+
+        var hasGroups: Bool { self == .withGroups || self == .torn }
     }
 
     func encode(into buffer: inout ByteBuffer) {
         let version: Version =
-            hasGroups ? .withGroups : members.contains(where: \.hasRegisters) ? .withRegisters : .plain
+            isTorn ? .torn : hasGroups ? .withGroups : members.contains(where: \.hasRegisters) ? .withRegisters : .plain
         buffer.writeInteger(version.rawValue)
         cluster.encode(into: &buffer)
         buffer.writeNodeID(scope ?? .zero)
@@ -113,14 +119,14 @@ extension BackupManifest {
             buffer.writeVarint(member.generation.number)
             buffer.writeBool(member.isSound)
             if version != .plain { buffer.writeBool(member.hasRegisters) }
-            if version == .withGroups { buffer.writeBool(member.hasGroups) }
+            if version.hasGroups { buffer.writeBool(member.hasGroups) }
             buffer.writeList(member.files) { file, buffer in
                 file.segment.encode(into: &buffer)
                 buffer.writeInteger(file.checksum)
                 buffer.writeBool(file.isIntact)
             }
         }
-        guard version == .withGroups else { return }
+        guard version.hasGroups else { return }
         buffer.writeList(databases) { $0.encode(into: &$1) }
         buffer.writeList(omittedDatabases) { $1.writeVarint(UInt64($0)) }
         tables.encode(into: &buffer)
@@ -136,7 +142,8 @@ extension BackupManifest {
         members = try buffer.decodeList(limit: Membership.limit, "member count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in try Self.decodeMember(from: &buffer, in: version)
         }
-        if version == .withGroups {
+        isTorn = version == .torn
+        if version.hasGroups {
             databases = try buffer.decodeList(limit: 16, "database count", DatabaseFile.init(decoding:))
             omittedDatabases = try buffer.decodeList(limit: 16, "database count") {
                 (buffer: inout ByteBuffer) throws(DecodingFailure) in try buffer.decodeCount(limit: 15, "database")
@@ -153,7 +160,7 @@ extension BackupManifest {
         let generation = try buffer.decodeGeneration()
         let isSound = try buffer.decodeBool("soundness")
         let hasRegisters = version != .plain ? try buffer.decodeBool("presence of registers") : false
-        let hasGroups: Bool = version == .withGroups ? try buffer.decodeBool("presence of groups") : false
+        let hasGroups: Bool = version.hasGroups ? try buffer.decodeBool("presence of groups") : false
         let files = try buffer.decodeList(limit: SealedSegment.countLimit, "file count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in
             BackupFile(

@@ -71,9 +71,9 @@ package struct OverwriteRule: Sendable {
         }
     }
 
-    /// Returns whether the restore is incomplete if it leaves a place alone.
+    /// Returns whether the restore is incomplete if it leaves a place alone. It is, unless it repeats a recovery
+    /// whose copy is still there.
     package func isIncomplete(leaving place: Place) -> Bool {
-        guard place.content != .fragment else { return true }
-        return isRecovery ? place.history != .thisCopy : mayFill
+        !(isRecovery && place.content == .data && place.history == .thisCopy)
     }
 }

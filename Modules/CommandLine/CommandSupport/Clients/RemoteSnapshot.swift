@@ -12,6 +12,15 @@ package struct RemoteSnapshot: Sendable {
     /// Why something cannot be read from the snapshot. The live data may still be readable.
     package struct Lack: Error {
         package let reason: String
+        /// Whether the cause is data that no owner has, so that another snapshot would not help.
+        package var isLoss: Bool = false
+
+        package init(reason: String) { self.reason = reason }
+    }
+
+    /// The lacks after which a copy goes on with the live data, and so is not of one instant.
+    package enum Tolerance: Sendable {
+        case nothing, loss, everything
     }
 
     /// How long it waits for the pins of others. That outlasts the lease of a command that was killed.
@@ -21,19 +30,22 @@ package struct RemoteSnapshot: Sendable {
     private let links: MemberLinks
     /// The only table that it is for.
     private let scope: String?
+    private let tolerance: Tolerance
     private let claim: UInt64 = .random(in: 0 ... .max)
     private var taken: Result<GroupSnapshots.Snapshot, Lack> = .failure(Lack(reason: "no snapshot was taken"))
 
-    private init(of scope: String?, through links: MemberLinks) {
+    private init(of scope: String?, tolerating tolerance: Tolerance, through links: MemberLinks) {
         self.scope = scope
+        self.tolerance = tolerance
         self.links = links
     }
 
     /// Runs `body` with a snapshot of a table, or with `nil` of all tables and databases, and then releases that.
     package static func with<Value>(
-        table: String?, through links: MemberLinks, on console: Console, _ body: (RemoteSnapshot) async throws -> Value
+        table: String?, tolerating tolerance: Tolerance, through links: MemberLinks, on console: Console,
+        _ body: (RemoteSnapshot) async throws -> Value
     ) async throws -> Value {
-        var snapshot = RemoteSnapshot(of: table, through: links)
+        var snapshot = RemoteSnapshot(of: table, tolerating: tolerance, through: links)
         if let reason = Capabilities.snapshots.refusal(by: links.cluster.membership.records) {
             snapshot.taken = .failure(Lack(reason: reason))
             return try await body(snapshot)
@@ -55,9 +67,16 @@ package struct RemoteSnapshot: Sendable {
     }
 
     /// Returns the line of a report that says whether all of some data is from one snapshot.
-    package static func verdict(on subject: String, lack: String?) -> String {
-        guard let lack else { return "\(subject) are of one instant\n" }
-        return "\(subject) are not of one instant, and can have a part of a transaction: \(lack)\n"
+    package static func verdict(on subject: String, isOneInstant: Bool, because reason: String? = nil) -> String {
+        guard !isOneInstant else { return "\(subject) are of one instant\n" }
+        let cause: String = reason.map { ": \($0)" } ?? ""
+        return "\(subject) are not of one instant, and can have a part of a transaction\(cause)\n"
+    }
+
+    /// Returns the reason of a lack if the copy may go on without the snapshot, and otherwise throws the lack.
+    package func tolerate(_ lack: Lack) throws(Lack) -> String {
+        guard tolerance == .everything || tolerance == .loss && lack.isLoss else { throw lack }
+        return lack.reason
     }
 
     package func pin(ofDatabase number: Int) throws(Lack) -> UInt64 {
@@ -89,7 +108,7 @@ package struct RemoteSnapshot: Sendable {
 
     private func omission(of isWanted: (ByteBuffer) -> Bool) -> Lack {
         let failure = (try? taken.get())?.unreadable.first(where: { isWanted($0.group) })
-        return Lack(reason: failure?.description ?? "the snapshot is partial")
+        return failure.map { Lack(.failed($0)) } ?? Lack(reason: "the snapshot is partial")
     }
 
     private func take(on console: Console) async throws -> GroupSnapshots.Snapshot {
@@ -164,5 +183,6 @@ extension RemoteSnapshot.Lack {
             case .waiting: "the node was overloaded"
             case .done, .taken, .rows: "the node's answer does not fit its question"
             }
+        if case .failed(let failure) = answer { isLoss = failure.kind == .damaged }
     }
 }

@@ -35,7 +35,7 @@ struct ScanCursor: Sendable {
     }
 }
 
-/// Reads all items of a table: from a snapshot as far as that works, and the rest from the live table.
+/// Reads all items of a table: from a snapshot, and if that fails and tolerates it, the rest from the live table.
 package struct TableScan {
     /// What a scan has read.
     package struct Outcome {
@@ -86,7 +86,7 @@ package struct TableScan {
                 try await read(snapshot, through: &buffer, pass)
                 return outcome
             } catch let lack as RemoteSnapshot.Lack {
-                outcome.lack = lack.reason
+                outcome.lack = try snapshot.tolerate(lack)
             }
         }
         let damagedShards = try await scan(from: buffer.cursor, pass)

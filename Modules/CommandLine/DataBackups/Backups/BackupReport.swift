@@ -38,7 +38,8 @@ package struct BackupReport: Encodable {
     /// The same for tables.
     var tables: [PartReport]?
     var omittedTables: [String]?
-    /// Whether its databases and tables are of one instant, and if not, why. Absent without any, and after `--verify`.
+    /// Whether its databases and tables are of one instant, and if not, why. Absent without any. `--verify` only
+    /// knows that they are not, because backups of release 0.8 and earlier do not record it.
     var oneInstant: Bool?
     var whyNotOneInstant: String?
     /// How long it took until all members had a snapshot. Absent after `--verify`.
@@ -65,6 +66,7 @@ package struct BackupReport: Encodable {
         time = Quantity.time(manifest.cluster.time)
         partitions = CoverageReport(manifest.coverage(damaged: damaged))
         damagedFiles = checked?.damagedFiles ?? []
+        if manifest.isTorn { oneInstant = false }
         if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { PartReport(part: .database($0)) } }
         if !manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = manifest.omittedDatabases }
         if !manifest.tables.files.isEmpty { tables = manifest.tables.files.map { PartReport(part: .table($0)) } }
@@ -87,7 +89,8 @@ package struct BackupReport: Encodable {
             + PartReport.omissions(databases: omittedAtomicDatabases, tables: omittedTables, beside: parts))
             .map { $0 + "\n" }.joined()
         let instant: String =
-            oneInstant == nil ? "" : RemoteSnapshot.verdict(on: "the tables and databases", lack: whyNotOneInstant)
+            oneInstant.map { RemoteSnapshot.verdict(on: PartReport.all, isOneInstant: $0, because: whyNotOneInstant) }
+            ?? ""
         return
             "backup of cluster \(cluster) at \(time)\n\n\(table.text(for: screen))\n\(problems)\(databases)\(instant)"
             + (damage.isEmpty ? "all files were read back, and are as they were written\n" : damage) + partitions.text

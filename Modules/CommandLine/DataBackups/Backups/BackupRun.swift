@@ -16,7 +16,8 @@ package struct BackupRun: Sendable {
     private var session: BackupSession
     var renewalInterval: Duration = SnapshotRenewals.standardInterval
 
-    /// Creates the backup of one member, or of all if `scope` is `nil`. If it `isPartial`, it needs no read quorum.
+    /// Creates the backup of one member, or of all if `scope` is `nil`. If it `isPartial`, it needs neither a read
+    /// quorum nor one instant.
     package init(links: MemberLinks, directory: BackupDirectory, scope: NodeID?, isPartial: Bool, rate: ByteRate?) {
         self.links = links
         self.directory = directory
@@ -78,8 +79,8 @@ package struct BackupRun: Sendable {
                 }
             case .commit(var manifest):
                 let earlier = try directory.manifest()
-                directory.removeChunkedFiles(except: earlier?.chunkedFiles ?? [])
                 let lack = try await addParts(to: &manifest, after: earlier, on: console)
+                manifest.isTorn = lack != nil && !manifest.chunkedFiles.isEmpty
                 // The members whose requests were cancelled look like failed ones, which --partial would accept.
                 try Task.checkCancellation()
                 if let earlier { try check(manifest, mayReplace: earlier) }
@@ -101,6 +102,7 @@ package struct BackupRun: Sendable {
     private func addParts(to manifest: inout BackupManifest, after earlier: BackupManifest?, on console: Console)
         async throws -> String?
     {
+        directory.removeChunkedFiles(except: earlier?.chunkedFiles ?? [])
         // A snapshot would create the cluster's first groups.
         guard manifest.hasGroups else { return nil }
         guard scope == nil else {
@@ -108,7 +110,38 @@ package struct BackupRun: Sendable {
             manifest.tables.omitted = [BackedUpTables.all]
             return nil
         }
-        return try await RemoteSnapshot.with(table: nil, through: links, on: console) { (snapshot) -> String? in
+        var mayBeginAgain: Bool = true
+        while true {
+            do {
+                var filled: BackupManifest = manifest
+                let lack: String? = try await copyParts(to: &filled, after: earlier, on: console)
+                manifest = filled
+                return lack
+            } catch let lack as RemoteSnapshot.Lack {
+                directory.removeChunkedFiles(except: earlier?.chunkedFiles ?? [])
+                try Task.checkCancellation()
+                guard mayBeginAgain, !lack.isLoss else {
+                    throw CommandFailure(
+                        .cannotServe,
+                        """
+                        the tables and databases cannot be copied as they are at one instant: \(lack.reason)
+                        An earlier backup in the directory is unchanged. Try again once that is resolved. In a new \
+                        directory, --partial saves what can be read, which can have a part of a transaction.
+                        """)
+                }
+                mayBeginAgain = false
+                console.remark("toystore: beginning the tables and databases again: \(lack.reason)\n")
+            }
+        }
+    }
+
+    /// Makes one attempt of that, with a new snapshot.
+    private func copyParts(to manifest: inout BackupManifest, after earlier: BackupManifest?, on console: Console)
+        async throws -> String?
+    {
+        try await RemoteSnapshot.with(
+            table: nil, tolerating: isPartial ? .everything : .nothing, through: links, on: console
+        ) { (snapshot) -> String? in
             let databases = DatabaseBackup(
                 links: links, directory: directory, isPartial: isPartial, rate: rate, snapshot: snapshot,
                 earlier: earlier?.databases ?? [])
@@ -120,12 +153,12 @@ package struct BackupRun: Sendable {
         }
     }
 
-    /// Throws if a partial backup would destroy what may be the last copy of a table or a database.
+    /// Throws if a partial backup would destroy what may be the last whole copy of a table or a database.
     private func check(_ manifest: BackupManifest, mayReplace earlier: BackupManifest) throws(CommandFailure) {
         let omitted = manifest.tables.omitted
         let tables = omitted.contains(BackedUpTables.all) ? earlier.tables.files.map(\.table) : omitted
         let parts = BackupPart.all(in: earlier).filter {
-            $0.isAmong(databases: manifest.omittedDatabases, tables: tables)
+            manifest.isTorn && !earlier.isTorn || $0.isAmong(databases: manifest.omittedDatabases, tables: tables)
         }
         guard !parts.isEmpty else { return }
         directory.removeChunkedFiles(except: earlier.chunkedFiles)

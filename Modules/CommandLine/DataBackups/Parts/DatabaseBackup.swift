@@ -63,11 +63,11 @@ struct DatabaseBackup {
             guard keyCount > 0 else { return (nil, nil) }
             return (try await copy(pin, of: database, keyCount: keyCount), nil)
         } catch let found as RemoteSnapshot.Lack {
-            lack = found.reason
             live = try await survey.value
+            lack = try snapshot.tolerate(found)
         } catch let failure as CommandFailure where !failure.isLoss {
-            lack = failure.message
             live = try await database.survey()
+            lack = try snapshot.tolerate(RemoteSnapshot.Lack(reason: failure.message))
         }
         guard live.keyCount > 0 else { return (nil, lack) }
         let file = try await database.withCopy(.pin) { try await copy($0, of: database, keyCount: $1) }

@@ -21,8 +21,8 @@ struct TableBackup {
             do {
                 tables = try await snapshot.tables().map { (try RemoteTable($0.name, through: links), $0.definition) }
             } catch let found as RemoteSnapshot.Lack {
+                lack = try snapshot.tolerate(found)
                 tables = try await TableClient(links).tables().map { ($0, nil) }
-                lack = found.reason
             }
         } catch {
             try tolerate(error, to: "list the tables", on: console)
@@ -31,7 +31,8 @@ struct TableBackup {
         for (table, pinned) in tables {
             do {
                 guard let (file, found) = try await copy(table, pinned: pinned, on: console) else {
-                    lack = lack ?? "the table \(table.name) was deleted while it was read"
+                    let deletion = RemoteSnapshot.Lack(reason: "the table \(table.name) was deleted while it was read")
+                    lack = try lack ?? snapshot.tolerate(deletion)
                     continue
                 }
                 lack = lack ?? found.lack
@@ -49,7 +50,7 @@ struct TableBackup {
     /// Throws unless the backup can go on without what has failed.
     private func tolerate(_ error: any Error, to purpose: String, on console: Console) throws {
         try Task.checkCancellation()
-        guard !(error is BackupFailure) else { throw error }
+        guard !(error is BackupFailure || error is RemoteSnapshot.Lack) else { throw error }
         let failure: CommandFailure = CommandFailure(error, to: purpose)
         guard isPartial else {
             throw failure.adding(

@@ -14,6 +14,9 @@ struct PartReport: Encodable {
         case database, keys, table, items, bytes, `as`, outcome, error
     }
 
+    /// The words for all parts in a sentence.
+    static let all: String = "the tables and databases"
+
     let part: BackupPart
     /// `nil` in the report of a backup.
     var outcome: Outcome?

@@ -42,7 +42,7 @@ struct PartRestore {
         guard !source.isDamaged(part) else { return .damaged }
         // A table is surveyed in any case, because the report has to name a fragment.
         guard rule.mayFill || rule.isRecovery || part.isTable else {
-            return .leftAlone(.notRequested, isMissing: false)
+            return .leftAlone(.notRequested, isMissing: true)
         }
         let target: any RestoreTarget = try await target(of: part)
         if !rule.replaces {

@@ -8,6 +8,7 @@ package struct Restoration {
         let point: PointReport?
         let atomicDatabases: [PartReport]?
         let tables: [PartReport]?
+        let oneInstant: Bool?
     }
 
     package let source: any RestoreSource
@@ -55,9 +56,12 @@ package struct Restoration {
         if !restored.isEmpty {
             let point = source.report.point
             let lines: [String] = point.map { ["restored from \($0.title)"] + restored + $0.notes } ?? restored
-            let report = SelectionReport(point: point, atomicDatabases: reports.databases, tables: reports.tables)
+            let report = SelectionReport(
+                point: point, atomicDatabases: reports.databases, tables: reports.tables,
+                oneInstant: source.report.oneInstant)
             try console.write(
-                isJSON ? report.json : lines.map { $0 + "\n" }.joined(), effect: " The restore is finished.")
+                isJSON ? report.json : lines.map { $0 + "\n" }.joined() + source.report.verdict,
+                effect: " The restore is finished.")
         }
         let failures: [CommandFailure] = reports.compactMap {
             if case .leftAlone = $0.outcome { CommandFailure(.usage, $0.sentence + ".") } else { $0.shortfall }
@@ -144,12 +148,12 @@ package struct Restoration {
             for note in report.point?.notes ?? [] { console.remark(note + "\n") }
             throw failure
         }
-        if source.isOf(links.cluster), run.session.tally.merged > 0 {
-            console.remark("keys that were deleted since the backup stay deleted: --as-writes brings them back\n")
+        if source.isOf(links.cluster), run.session.tally.quarantined == 0 {
+            try await attempt { report.leftDeleted = try await DeletedKeys(links: links).count(in: source) }
         }
         report.add(run.session)
         report.add(outcomes)
-        if rule.isRecovery { failures += report.omissions.map { CommandFailure(.no, $0 + ".") } }
+        failures += report.omissions.map { CommandFailure(.no, $0 + ".") }
         return report
     }
 

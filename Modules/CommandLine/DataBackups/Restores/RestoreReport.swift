@@ -28,6 +28,8 @@ package struct RestoreReport: Encodable {
     var outdatedMembers: String?
     /// The keys that another cluster had written or deleted itself, so that they have both histories now.
     var conflicts: Int?
+    /// The keys that stay deleted. Absent if there are none. They are not counted if some keys are quarantined.
+    var leftDeleted: Int?
     /// The numbers of ``BackupReader``. Absent if they are 0.
     var unreadRecords: Int?
     var passedOver: Int?
@@ -40,6 +42,8 @@ package struct RestoreReport: Encodable {
     /// The same for tables.
     var tables: [PartReport]?
     var omittedTables: [String]?
+    /// Present, and false, if the backup records that these two are not of one instant.
+    var oneInstant: Bool?
 
     /// Creates the part about the backup, whose reader has come to its end.
     init(_ backup: CheckedBackup, read reader: BackupReader?) {
@@ -48,6 +52,7 @@ package struct RestoreReport: Encodable {
         partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
         if !backup.manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = backup.manifest.omittedDatabases }
         if !backup.manifest.tables.omitted.isEmpty { omittedTables = backup.manifest.tables.omitted }
+        if backup.manifest.isTorn { oneInstant = false }
         guard let reader else { return }
         if reader.unreadCount > 0 { unreadRecords = reader.unreadCount }
         if reader.passedOverCount > 0 { passedOver = reader.passedOverCount }
@@ -87,6 +92,9 @@ package struct RestoreReport: Encodable {
             databases: omittedAtomicDatabases, tables: omittedTables, beside: (atomicDatabases ?? []) + (tables ?? []))
     }
 
+    /// The line that says that the tables and databases are not of one instant, or nothing.
+    var verdict: String { oneInstant.map { RemoteSnapshot.verdict(on: PartReport.all, isOneInstant: $0) } ?? "" }
+
     private var sizeAdvice: String {
         outdatedMembers.map { "A restore can exceed the limits of writes, but \($0), and restore again." }
             ?? "They are too large together with the values that they have now: --as-writes with --replace replaces those."
@@ -97,7 +105,14 @@ package struct RestoreReport: Encodable {
         func list(_ keys: [String]) -> String {
             keys.prefix(3).joined(separator: ", ") + (keys.count > 3 ? " and \(keys.count - 3) more" : "")
         }
-        let sentences = [
+        let deleted: Int = (leftDeleted ?? 0) + (quarantined ?? 0)
+        let unheld: Int = merged == nil ? 0 : partitions?.missing ?? 0
+        let sentences: [String] = [
+            deleted == 0
+                ? nil
+                : "the restore has left out \(Quantity.keys(deleted)) deleted since the \(point == nil ? noun : "point"). "
+                    + "To bring deleted keys back, use --as-writes.",
+            unheld == 0 ? nil : "the backup has no sound copy of \(Wording.count(unheld, "partition")).",
             tooLarge.map {
                 """
                 left out for their size: \(list($0)); --json has all. \(sizeAdvice)
@@ -126,7 +141,7 @@ package struct RestoreReport: Encodable {
     }
 
     var text: String {
-        let share: String = parts.contains { $0.shortfall != nil } ? "only a part of " : ""
+        let share: String = !shortfalls.isEmpty ? "only a part of " : ""
         var lines = ["restored \(share)the \(noun) of cluster \(cluster) at \(time)"]
         if let written, let present {
             lines.append(
@@ -154,6 +169,6 @@ package struct RestoreReport: Encodable {
         }
         lines += parts.map(\.sentence) + omissions
         lines += point?.notes ?? []
-        return lines.map { "\($0)\n" }.joined() + (partitions?.text ?? "")
+        return lines.map { "\($0)\n" }.joined() + verdict + (partitions?.text ?? "")
     }
 }

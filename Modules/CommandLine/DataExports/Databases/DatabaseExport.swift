@@ -41,7 +41,7 @@ package struct DatabaseExport {
         } catch let failure as CommandFailure where failure.isLoss && isDamaged && !hasBegun {
             let target: ExportTarget = try ExportTarget(path, kind, resuming: false, on: console)
             try target.write(DatabaseExportLine.header(.init(database: database.number)).text)
-            try target.write(DatabaseExportLine.end(.init(lines: 0)).text)
+            try target.write(DatabaseExportLine.end(.init(lines: 0, gaps: 1)).text)
             try target.finish()
             let advice: String = "No key could be read. toystore repair --lost tells whether an earlier state is left."
             return (count: 0, gaps: [failure.adding(advice).message])
@@ -79,7 +79,7 @@ package struct DatabaseExport {
                     return true
                 }
             }
-            try target.write(DatabaseExportLine.end(.init(lines: lines)).text)
+            try target.write(DatabaseExportLine.end(.init(lines: lines, gaps: gaps.isEmpty ? nil : gaps.count)).text)
             try target.finish()
         } catch let failure as CommandFailure where failure.isLoss && kind == .file && !isDamaged {
             unlink(path)

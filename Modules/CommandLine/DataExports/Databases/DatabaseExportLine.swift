@@ -23,6 +23,8 @@ package enum DatabaseExportLine {
     package struct End: Codable {
         /// The number of lines with a key.
         let lines: Int
+        /// The number of places at which lost data was left out; `nil` if there are none.
+        var gaps: Int?
     }
 
     /// A string, or an object with Base64 if the bytes are not printable text.

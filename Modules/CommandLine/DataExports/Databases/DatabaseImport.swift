@@ -6,13 +6,15 @@ import StateMachines
 package final class DatabaseImport {
     private let file: LineFile
     private let database: AtomicDatabase
+    private let console: Console
     private var progress: BulkProgress
     /// The line in which the next request begins.
     private var firstLine: Int = 1
     private var keyCount: Int = 0
+    private var defects: ExportDefects?
 
     package init(of file: LineFile, into database: AtomicDatabase, on console: Console) {
-        (self.file, self.database) = (file, database)
+        (self.file, self.database, self.console) = (file, database, console)
         progress = BulkProgress(on: console, from: 0)
     }
 
@@ -24,6 +26,8 @@ package final class DatabaseImport {
             throw CommandFailure(
                 .usage, "nothing was imported, because \(database.name) has keys. --replace discards all of them.")
         }
+        progress.clear()
+        if let defects { console.remark(defects.text) }
         return keyCount
     }
 
@@ -47,6 +51,7 @@ package final class DatabaseImport {
             case .end(let end):
                 guard end.lines == lines else { throw incomplete }
                 needsEnd = false
+                defects = ExportDefects(gaps: end.gaps) ?? defects
             }
         }
         guard !isEmpty else { throw CommandFailure(.no, "\(file.name) is empty.") }

@@ -54,6 +54,8 @@ package struct ExportLine: Encodable {
         let keys: Int
         /// The cursor of the next page; `nil` at the end of the export.
         let next: String?
+        /// The number of damaged keys that were left out so far; `nil` if there are none.
+        var gaps: Int?
     }
 
     /// The maximum length of a line: the largest object that a message can have, in Base64.

@@ -14,6 +14,10 @@ package struct ExportOmissions: Sendable {
     package private(set) var databases: [Int] = []
     /// Why there may be more; `nil` if there are not.
     package private(set) var doubt: String?
+    private var isDenied: Bool = false
+
+    /// Whether the export lacks, or may lack, something that its caller may read.
+    package var isShortfall: Bool { !tables.isEmpty || !databases.isEmpty || doubt != nil && !isDenied }
 
     /// Asks the cluster. It only reads, so it creates no group.
     package static func find(in cluster: ConnectionOptions, on console: Console) async -> ExportOmissions {
@@ -22,8 +26,8 @@ package struct ExportOmissions: Sendable {
             do throws(CommandFailure) {
                 try await cluster.withMembers(on: console, to: "look for other data") { try await found.search($0) }
             } catch {
-                found.doubt =
-                    error.status == .denied ? "the token may not see them all" : "the cluster has not answered"
+                found.isDenied = error.status == .denied
+                found.doubt = found.isDenied ? "the token may not see them all" : "the cluster has not answered"
             }
             return found
         }

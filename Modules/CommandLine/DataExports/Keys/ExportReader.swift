@@ -25,6 +25,7 @@ package struct ExportReader {
     package private(set) var lineCount = 0
     /// The number of returned keys whose lines have a field that means nothing here, by the field's name.
     package private(set) var unknownFields: [String: Int] = [:]
+    package private(set) var defects: ExportDefects?
 
     package init(file: LineFile, prefix: ByteBuffer, skippedLines: Int) {
         self.file = file
@@ -103,6 +104,7 @@ package struct ExportReader {
             keyCount = 0
         } else if let checkpoint = line.checkpoint {
             if checkpoint.keys != keyCount { lacksLines = true }
+            defects = ExportDefects(gaps: checkpoint.gaps) ?? defects
             if checkpoint.next == nil { keyCount = nil }
         } else {
             keyCount? += 1

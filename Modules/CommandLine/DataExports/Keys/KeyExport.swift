@@ -20,7 +20,15 @@ package struct KeyExport: Sendable {
         /// The members that have not listed their keys, which a quorum of others has done.
         package var missingMembers: [String] = []
         /// The damaged keys that this run has left out.
-        package var skipped: [String] = []
+        var skipped: [String] = []
+        /// The number of those that earlier runs have left out.
+        var skippedBefore: Int = 0
+
+        /// Sentences about both.
+        package var gaps: [String] {
+            let earlier: String = "an earlier run has left out \(Wording.count(skippedBefore, "damaged key"))"
+            return (skippedBefore > 0 ? [earlier] : []) + skipped.map { "\($0) is damaged" }
+        }
     }
 
     package let bulk: BulkClient
@@ -42,11 +50,13 @@ package struct KeyExport: Sendable {
         let header = try await header()
         let target = try ExportTarget(file, kind, resuming: resuming, on: console)
         let start = try target.begin(with: header)
+        var outcome = Outcome(count: start.checkpoint.keys, skippedBefore: start.checkpoint.gaps ?? 0)
         guard let cursor = start.checkpoint.next.flatMap({ UInt64($0) }) else {
             try target.finish()
-            return Outcome(count: start.checkpoint.keys, wasComplete: true)
+            outcome.wasComplete = true
+            return outcome
         }
-        var outcome = Outcome(count: start.checkpoint.keys, isClusterUnchecked: start.isClusterUnchecked)
+        outcome.isClusterUnchecked = start.isClusterUnchecked
         let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
         console.ifInterrupted(say: advice)
         do throws(CommandFailure) {
@@ -90,6 +100,7 @@ package struct KeyExport: Sendable {
     ) async throws(CommandFailure) {
         let request: ListRequest = ListRequest(prefix: prefix, cursor: cursor, options: options)
         var count = outcome.count
+        let gaps: Int = outcome.skippedBefore + outcome.skipped.count
         var progress = BulkProgress(on: console, from: BulkProgress.part(before: request.cursor))
         defer { progress.clear() }
         let missing = try await bulk.forEachKey(from: request, on: console) {
@@ -99,7 +110,9 @@ package struct KeyExport: Sendable {
             try target.write(line)
             count += 1
         } finish: { (page) throws(CommandFailure) in
-            try target.write(ExportLine(checkpoint: .init(keys: count, next: page.next.map { "\($0)" })).jsonLine)
+            let checkpoint = ExportLine.Checkpoint(
+                keys: count, next: page.next.map { "\($0)" }, gaps: gaps > 0 ? gaps : nil)
+            try target.write(ExportLine(checkpoint: checkpoint).jsonLine)
             progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
             if page.next == nil { progress.clear() }
             (cursor, outcome.count) = (page.next ?? .max, count)

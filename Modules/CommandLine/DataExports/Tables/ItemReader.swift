@@ -5,6 +5,7 @@ import CommandSupport
 ///     {"Item":{"id":{"S":"a"}}}                    a line of an export
 ///     {"Items":[{"id":{"S":"a"}}],"Count":1}       a page of a scan or a query
 ///     {"id":{"S":"a"}}                             an item by itself
+///     {"defects":{"oneInstant":false,"gaps":0}}    the end of an export that is not whole
 struct ItemReader {
     private enum Place {
         case betweenObjects
@@ -32,6 +33,7 @@ struct ItemReader {
     private(set) var isLineByLine: Bool = true
     /// The fields beside `Item`, with the number of their lines.
     private(set) var unknownFields: [String: Int] = [:]
+    private(set) var defects: ExportDefects?
 
     init(_ json: JSONStream) {
         self.json = json
@@ -91,7 +93,7 @@ struct ItemReader {
         return .inObject(isAtStart: false)
     }
 
-    /// Returns the item of the object that has ended, unless that is a page.
+    /// Returns the item of the object that has ended, unless that is a page or names defects.
     private mutating func endObject() throws(LineFlaw) -> JSONSlice? {
         if json.line != line { isLineByLine = false }
         let object = JSONSlice(bytes: ([UInt8(ascii: "{")] + fields + [UInt8(ascii: "}")])[...])
@@ -103,6 +105,10 @@ struct ItemReader {
             // The AWS CLI cuts a page at a NextToken, and gives each piece the Count of the whole.
             let isCut = [before, continuation].contains("NextToken")
             if !isCut, let count = object["Count"]?.wholeNumber, count > pageCount { lacksItems = true }
+            return nil
+        }
+        if items.isEmpty, let found = ExportDefects(line: object) {
+            defects = found
             return nil
         }
         // An item by itself may have an attribute with the name Item, beside its key.

@@ -107,6 +107,7 @@ package final class TableImport {
             throw CommandFailure(error, to: "write the table \(table.name)").adding(advice)
         }
         report.replaced = writer.replaced
+        report.defects = reader.defects ?? report.defects
         if !reader.unknownFields.isEmpty {
             report.ignoredFields = reader.unknownFields.merging(report.ignoredFields ?? [:], uniquingKeysWith: +)
         }

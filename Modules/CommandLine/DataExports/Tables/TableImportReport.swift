@@ -21,6 +21,8 @@ package struct TableImportReport: Encodable {
     private(set) var omittedItems: [Omission]?
     /// The fields beside `Item`, with the number of their lines. Absent if there are none.
     package var ignoredFields: [String: Int]?
+    /// Absent unless a file records some.
+    var defects: ExportDefects?
 
     mutating func add(_ omission: Omission) {
         omitted += 1
@@ -29,7 +31,8 @@ package struct TableImportReport: Encodable {
 
     package var text: String {
         let total = "imported \(Quantity.items(imported))\n"
-        guard let replaced, replaced > 0 else { return total }
-        return total + "\(Quantity.count(UInt64(replaced))) of them replaced an item with the same key\n"
+        let warning: String = defects?.text ?? ""
+        guard let replaced, replaced > 0 else { return total + warning }
+        return total + "\(Quantity.count(UInt64(replaced))) of them replaced an item with the same key\n" + warning
     }
 }
