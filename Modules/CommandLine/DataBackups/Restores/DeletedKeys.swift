@@ -1,3 +1,4 @@
+import Backup
 import Causality
 import ClusterClient
 import CommandSupport
@@ -16,7 +17,7 @@ struct DeletedKeys: Sendable {
     func count(in source: any RestoreSource) async throws -> Int? {
         var count: Int = 0
         try await source.forEachKeyBatch("checking", at: nil) { batch in
-            let absent = try await absent(among: batch.filter { !$0.object.isDeleted(at: links.cluster.time) })
+            let absent = try await findAbsent(among: batch.filter { !$0.object.isDeleted(at: links.cluster.time) })
             guard !absent.isEmpty else { return }
             // Some may have expired since the restore began.
             let time: UInt64 = try await links.describe().time
@@ -25,7 +26,7 @@ struct DeletedKeys: Sendable {
         return count > 0 ? count : nil
     }
 
-    private func absent(among entries: [TransferEntry]) async throws -> [TransferEntry] {
+    private func findAbsent(among entries: [TransferEntry]) async throws -> [TransferEntry] {
         try await withThrowingTaskGroup(of: [TransferEntry].self) { group in
             var absent: [TransferEntry] = []
             for (index, entry) in entries.enumerated() {
