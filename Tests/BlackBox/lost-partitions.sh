@@ -11,6 +11,8 @@ with_atomic_port=1
 cluster_options+=(--archive "$folder/archive" --archive-every 1s)
 start_cluster 6 0
 fill 1 100
+# So many that each partition has some.
+succeeds curl -sSf -m 60 -X PUT --data value "$(url 1 '/v1/kv/plain[101-700]?w=all')"
 succeeds "$toystore" wait --archive --at-most 120s
 succeeds "$toystore" explain --atomic-db 0
 mapfile -t lost < <(grep ^replicas out | grep -oE 'n[1-6]')
@@ -33,7 +35,7 @@ if grep -qE '^(shard|the catalogue) .*(orders|definitions)' out; then
     dynamo "$left" Scan '{"TableName": "orders"}' >scanned 2>&1 && fail "a table that has lost a shard reads as whole" scanned
 fi
 refused 3 'lost with removed members' "$toystore" backup nightly
-curl -s -m 60 -o /dev/null -w '%{http_code} %{url}\n' "$(url "$left" '/v1/kv/plain[1-100]?r=all')" >codes
+curl -s -m 60 -o /dev/null -w '%{http_code} %{url}\n' "$(url "$left" '/v1/kv/plain[1-700]?r=all')" >codes
 grep -vE '^(200|503) ' codes && fail "a lost key reads as absent"
 gone=$(grep -m 1 '^503 ' codes | grep -oE 'plain[0-9]+') || fail "no plain key is lost" codes
 way_out='lost with removed members.*toystore repair --accept-loss'
@@ -52,8 +54,8 @@ succeeds "$toystore" restore archive --atomic-db 0 --replace
 succeeds "$toystore" restore archive --table orders --replace --accept-loss
 for _ in 1 2; do succeeds "$toystore" restore archive --as-writes ''; done
 succeeds "$toystore" repair --accept-loss
-eventually has_all "$left" 100 100 100
-prints "^value${gone#plain}\$" "$toystore" get "$gone"
+eventually has_all "$left" 700 100 100
+prints '^value[0-9]*$' "$toystore" get "$gone"
 # If the archive's logbook was lost too, the check asks for an adoption once the archiver has tried the place again.
 asks_or_goes_on() {
     "$toystore" status --check >checked 2>&1
