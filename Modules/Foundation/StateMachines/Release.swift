@@ -1,7 +1,7 @@
 /// The release of Toystore. Nodes, client and programs share one version.
 public enum Release {
     /// The version in the form of Semantic Versioning: major, minor, patch.
-    public static let version = "0.8.0"
+    public static let version = "0.9.0"
 
     /// Returns whether a release reads extension fields (``ExtensionTag``): releases from 0.2 on do. Returns `false`
     /// for text that is not a version.

@@ -8,9 +8,9 @@ tag_copy() {
     git -C "$root" ls-files -z --cached --others --exclude-standard |
         tar -c -C "$root" --null --ignore-failed-read -T - | tar -x -C toystore || fail "the checkout cannot be copied"
     (cd toystore && git init -qb main && git add . && git -c user.name=test -c user.email=test@example.org commit -qm test &&
-        git tag v0.8.0) || fail "the copy cannot be committed"
+        git tag v0.9.0) || fail "the copy cannot be committed"
     # shellcheck disable=SC2034
-    dependency="url: \"file://$folder/toystore\", from: \"0.8.0\""
+    dependency="url: \"file://$folder/toystore\", from: \"0.9.0\""
 }
 
 # with_swift_build COMMAND ARGUMENT…: runs a command of SwiftPM with the default build system of Swift 6.4 and Xcode.
