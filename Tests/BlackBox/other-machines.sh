@@ -20,7 +20,8 @@ far=(nsenter --target "$holder" --net)
 # start_near OPTION…, start_far OPTION…: start the node of a machine. Its process is in `near_pid` or `far_pid`.
 start_near() { start near --data-dir near "$@" && near_pid=$pid; }
 start_far() {
-    "${far[@]}" "$node_program" "$@" >far.log 2>&1 </dev/null &
+    : >far.log
+    "${far[@]}" "$node_program" "$@" >>far.log 2>&1 </dev/null &
     far_pid=$!
     started+=("$far_pid")
 }

@@ -179,7 +179,7 @@ struct LifecycleTests {
         var configuration = try ServerConfiguration.inMemory(host: "192.0.2.1")
         func refusal() async -> String {
             do {
-                await (try ToystoreNode.start(configuration, logger: quiet)).stop()
+                try await ToystoreNode.start(configuration, logger: quiet).stop()
                 return "none"
             } catch {
                 return "\(error)"

@@ -3,6 +3,7 @@ import NodeCore
 import RPC
 import StateMachines
 import Storage
+import WireFormat
 
 /// Who has allowed a node without a secret to serve other machines.
 enum Exposure: Equatable {
