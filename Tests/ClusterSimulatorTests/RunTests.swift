@@ -50,8 +50,8 @@ import Testing
             #expect(outcome.marks[mark] == 0, "\(mark)")
         }
         #expect(!outcome.report.contains("not checked"))
-        let drills = ["races", "security", "sites", "empty volumes", "a returning member"].map { "the drill for \($0)" }
-        #expect(outcome.furtherChecks.suffix(6) == ["reaping"] + drills)
+        let drills = ["races", "a cut", "security", "sites", "empty volumes", "a returning member"]
+        #expect(outcome.furtherChecks.suffix(7) == ["reaping"] + drills.map { "the drill for \($0)" })
     }
 
     @Test func `a report says why some rules were not checked`() {

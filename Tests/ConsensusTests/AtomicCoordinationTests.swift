@@ -95,14 +95,14 @@ import Testing
         #expect(second.prepare(reaching: 1).propose(reaching: 1).outcome == giveUp)
     }
 
-    @Test func `an increment hides no concurrent plain write, but one that is older than five seconds`() {
+    @Test func `an increment hides no concurrent plain write, however old that is`() {
         replicas.put("1", at: 0, 1, 2)
         replicas.wall += 1
         replicas.put("10", at: 2)
         replicas.wall += 4000
         #expect(increment(at: 0, with: 1).decision?.needsFold == true && replicas.latest == ["10"])
-        replicas.wall += 1001
-        #expect(increment(at: 0, with: 1).outcome == ["wrote 3"] && replicas.latest == ["3"])
+        replicas.wall += 3_600_000
+        #expect(increment(at: 0, with: 1).outcome == ["wrote 3"] && replicas.latest == ["10"])
     }
 
     @Test func `an operation whose lease has ended does not run`() {

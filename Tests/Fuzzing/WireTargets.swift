@@ -115,7 +115,8 @@ extension FuzzTarget {
             guard let message = try? Value.decoded(input) else { return }
             let plain: ByteBuffer = encoded(message.encodePlain)
             let hasExtensions: Bool = plain.readableBytes < input.readableBytes
-            require(!message.isCanonical || hasExtensions || plain == input, "\(message) has two encodings")
+            let isSame: Bool = plain == input || message.differsInIgnoredFlag(plain, input)
+            require(!message.isCanonical || hasExtensions || isSame, "\(message) has two encodings")
             let again: Value? = try? Value.decoded(encoded(message.encode))
             require(again != nil && (hasExtensions || again == message), "\(message) does not survive encoding")
         }

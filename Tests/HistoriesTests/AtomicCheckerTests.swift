@@ -92,14 +92,14 @@ import Testing
         #expect(Self.broken(lock, (Self.read, 9...9, .absent), (Self.read, 10...10, held)) == .atomicsAreLinearizable)
     }
 
-    @Test func `a plain write may take effect twice before its response, and a weak one ends the judgement`() {
+    @Test func `a plain write takes effect once, and a weak one ends the judgement`() {
         let put = AtomicCall.Kind.plainWrite(ByteBuffer(string: "a"))
         let seen: Call = (Self.read, 1...1, Self.found(1, "a"))
         let replaced: Call = (Self.set("b"), 2...2, Self.written(2))
         let again: Call = (Self.read, 4...4, Self.found(3, "a"))
-        #expect(Self.broken((put, 0...3, Self.written(3)), seen, replaced, again, in: .mixed) == nil)
+        #expect(Self.broken((put, 0...3, Self.written(1)), seen, replaced, in: .mixed) == nil)
         #expect(
-            Self.broken((put, 0...1, Self.written(3)), seen, replaced, again, in: .mixed) == .atomicsAreLinearizable)
+            Self.broken((put, 0...3, Self.written(3)), seen, replaced, again, in: .mixed) == .atomicsAreLinearizable)
         #expect(Self.broken((put, 0...1, Self.unknown), (Self.read, 4...4, Self.found(3, "c")), in: .mixed) == nil)
     }
 
@@ -158,7 +158,7 @@ import Testing
                 (.plainWrite(ByteBuffer(string: "old")), 0...1, Self.written(1)),
                 (.plainWrite(ByteBuffer(string: "new")), 10...11, Self.written(2)),
                 (.atomic(AtomicOperation(.append(ByteBuffer(string: "+")))), 20...21, Self.written(3, "4")),
-                (Self.read, 100...101, Self.found(2, text)))
+                (Self.read, 101...102, Self.found(2, text)))
             return key.checkOrder(during: cut)?.invariant
         }
         #expect(rule(reading: "new") == nil && rule(reading: "new+") == nil)

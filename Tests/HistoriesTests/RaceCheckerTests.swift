@@ -22,7 +22,7 @@ import Testing
             #expect(builder.read(repeated) == nil)
             builder.history.keys[0].writes[1].follows = WriteSet(0)
         }
-        #expect(builder.read(repeated) == .readersWritesLast)
+        #expect(builder.read(repeated) == (hasContext ? .overwrittenStaysGone : .readersWritesLast))
         if hasContext { #expect(FinalChecker().check(repeated, of: builder.key)?.invariant == .acknowledgedIsPresent) }
     }
 

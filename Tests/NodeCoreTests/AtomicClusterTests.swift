@@ -115,7 +115,7 @@ import WireFormat
     }
 
     @Test(arguments: Loss.allCases, [false, true])
-    func `without a majority of the owners, a plain write is not applied if its key has a vote`(
+    func `without a majority of the owners, a plain write fails if its key has a vote`(
         loss: Loss, hasVote: Bool
     )
         throws
@@ -130,7 +130,8 @@ import WireFormat
         if loss == .known { cluster.run(.seconds(30)) }
         #expect(try cluster.ask(increment, of: owners[0]).failure?.outcome == .notApplied)
         let response = try cluster.put("k", "0", of: owners[0])
-        #expect(hasVote ? response.failure?.outcome == .notApplied : response.dot != nil, "\(response)")
+        #expect((response.dot == nil) == hasVote, "\(response)")
+        if hasVote, loss == .known { #expect(response.failure?.outcome == .notApplied) }
     }
 
     @Test func `a plain write of a key with a vote is not acknowledged by a fallback before a cut is noticed`() throws {

@@ -29,7 +29,7 @@ import Testing
         }
 
         static func make(
-            members: UInt64 = 3, precondition: Precondition = .none,
+            members: UInt64 = 3, seeing: WriteContext = .everythingHere, precondition: Precondition = .none,
             configuration: ShardConfiguration = ShardConfiguration()
         ) throws -> Sender {
             let ring = try #require(RingConfiguration(partitions: 32, replicas: 3))
@@ -58,7 +58,8 @@ import Testing
             return Sender(
                 shard: RequestShard(configuration: configuration, view: view),
                 put: PutRequest(
-                    key: key, content: .value(ByteBuffer(string: "1"), contentType: ""), precondition: precondition),
+                    key: key, content: .value(ByteBuffer(string: "1"), contentType: ""), seeing: seeing,
+                    precondition: precondition),
                 coordinator: view.ring.ownerIDs(of: view.ring.partition(of: Token(key: key)))[0])
         }
 
@@ -165,7 +166,7 @@ import Testing
 
     @Test func `if a coordinator does not report its time, another node takes over, and later writes avoid it`() throws
     {
-        var sender = try Sender.make()
+        var sender = try Sender.make(seeing: .seen(CausalContext()))
         guard case .send(.time, _, let question)? = sender.submit().first else {
             Issue.record("the coordinator is not asked for its time")
             return
@@ -320,7 +321,7 @@ import Testing
 
     @Test(arguments: leases)
     func `a coordinator applies a write only within its lease`(age: Int64, bootID: UInt64, isApplied: Bool) throws {
-        var sender = try Sender.make()
+        var sender = try Sender.make(seeing: .seen(CausalContext()))
         var configuration = ShardConfiguration()
         configuration.bootID = 9
         sender.shard = RequestShard(configuration: configuration, view: sender.shard.view)

@@ -173,6 +173,10 @@ extension KeyTrace {
         var payload = frame.payload
         if !frame.flags.contains(.failure) {
             if frame.kind == .reads { return "the same as yours" }
+            var report = payload
+            if frame.kind == .replica, case .storedButUnseen? = try? PeerResponse(decoding: &report, to: .forward) {
+                return "stored, but I knew more"
+            }
             if frame.kind == .replica, let response = try? ReplicaResponse(decoding: &payload) {
                 return text(of: response)
             }
@@ -185,8 +189,6 @@ extension KeyTrace {
 
     private func text(of response: ReplicaResponse) -> String {
         switch response {
-        case .copy(let report?) where report.siblings.isEmpty:
-            "stored, but I also knew " + report.context.vector.entries.map(name(of:)).joined(separator: ", ")
         case .copy(let object): object.map { text(of: $0) } ?? "no copy"
         case .stored(let isDurable): isDurable ? "stored on disk" : "stored in memory"
         case .coordinated(let response, _): text(of: response)

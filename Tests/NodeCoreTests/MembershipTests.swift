@@ -151,6 +151,7 @@ import WireFormat
         control.receive(.viewAdopted(control.membership.epoch), at: .zero, into: &effects)
         #expect(!Outcome(&effects).acceptsWrites)
         control.expire(at: Instant.zero.advanced(by: .seconds(2)), into: &effects)
+        control.receive(.viewAdopted(control.membership.epoch), at: .zero.advanced(by: .seconds(2)), into: &effects)
         let outcome = Outcome(&effects)
         #expect(outcome.acceptsWrites && outcome.actors.count == 1 && outcome.actors != [Self.own])
 
@@ -163,6 +164,7 @@ import WireFormat
             asking.receive(
                 .exchangeAnswered(exchange([member(Self.own)]), from: peer), at: .zero, into: &effects)
             asking.receive(.membershipPersisted, at: .zero, into: &effects)
+            asking.receive(.viewAdopted(asking.membership.epoch), at: .zero, into: &effects)
             let outcome = Outcome(&effects)
             #expect(outcome.acceptsWrites == isEnough && outcome.actors.isEmpty)
         }

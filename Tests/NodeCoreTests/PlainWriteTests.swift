@@ -61,7 +61,12 @@ import WireFormat
         let through = content == .tombstone ? owners[0] : owners[2]
         let put = KeyRequest.put(PutRequest(key: Self.key, content: content, options: options))
         var responses: [Response] = []
-        let sent = try objectsSent { for _ in 0..<2 { responses.append(try cluster.ask(put, of: through)) } }
+        let sent = try objectsSent {
+            for _ in 0..<2 {
+                responses.append(try cluster.ask(put, of: through))
+                cluster.run(.milliseconds(100))
+            }
+        }
         #expect(responses[0].failure?.outcome == .unknown && sent.count == 2)
         let dot = try #require(responses[1].dot)
         for host in owners {

@@ -8,13 +8,19 @@ import Storage
 import Testing
 
 extension RequestShardTests {
+    /// Returns a write that goes to the store at once, also at another coordinator than the first owner.
+    private static func putWithContext(_ index: Int) -> PutRequest {
+        PutRequest(
+            key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""),
+            seeing: .seen(CausalContext()))
+    }
+
     @Test func `if a coordinator is busy, the next one takes over; if all are busy, so is the response`()
         throws
     {
         var run = try Run()
         for index in 0... {
-            let key = ByteBuffer(string: "key-\(index)")
-            let put = PutRequest(key: key, content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             let began = run.receive(.request(.put(put), from: .client(UInt64(index))))
             guard case .send(.coordinate, let first, let call)? = began.first else { continue }
             let busy = ReplicaResponse.coordinated(.failed(.busy(retryAfterMilliseconds: 5)), at: nil)
@@ -56,8 +62,7 @@ extension RequestShardTests {
         var run = try Run()
         var found = 0
         for index in 0..<64 {
-            let key = ByteBuffer(string: "key-\(index)")
-            let put = PutRequest(key: key, content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             var effects = run.receive(.request(.put(put), from: client))
             var asked: [NodeID] = []
             while Self.replies(effects).isEmpty, asked.count < 8 {
@@ -87,8 +92,7 @@ extension RequestShardTests {
     @Test func `the retry delay of a busy response is that of this node, and not the peer's`() throws {
         var run = try Run()
         for index in 0..<64 {
-            let put = PutRequest(
-                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             var effects = run.receive(.request(.put(put), from: .client(1)))
             while Self.replies(effects).isEmpty {
                 switch effects.first {
@@ -111,8 +115,7 @@ extension RequestShardTests {
         var found = 0
         for index in 0..<64 {
             var run = try Run()
-            let put = PutRequest(
-                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             let began = run.receive(.request(.put(put), from: .client(1)))
             guard case .send(.coordinate(_, let old, _), let first, let call)? = began.first else { continue }
             let new = try Run.view(holders: 2)
@@ -144,9 +147,8 @@ extension RequestShardTests {
         var run = try Run(members: 4)
         var fallbacks = 0
         for index in 0..<64 {
-            let put = PutRequest(
-                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""),
-                precondition: precondition)
+            var put = Self.putWithContext(index)
+            put.precondition = precondition
             var effects = run.receive(.request(.put(put), from: .client(1)))
             var asked = 0
             while Self.replies(effects).isEmpty, asked < 8 {
@@ -194,8 +196,7 @@ extension RequestShardTests {
         var found = 0
         for index in 0..<64 where found < 2 {
             var run = try Run()
-            let put = PutRequest(
-                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             let began = run.receive(.request(.put(put), from: .client(1)))
             guard case .send(.coordinate, let first, let call)? = began.first else { continue }
             _ = run.receive(.replicaResponse(call, .differentView(.zero)))
@@ -216,8 +217,7 @@ extension RequestShardTests {
     @Test func `a coordinator that keeps disagreeing is replaced`() throws {
         for index in 0..<64 {
             var run = try Run()
-            let put = PutRequest(
-                key: ByteBuffer(string: "key-\(index)"), content: .value(ByteBuffer(string: "1"), contentType: ""))
+            let put = Self.putWithContext(index)
             let began = run.receive(.request(.put(put), from: .client(1)))
             guard case .send(.coordinate, let first, let call)? = began.first else { continue }
             _ = run.receive(.replicaResponse(call, .differentView(.zero)))

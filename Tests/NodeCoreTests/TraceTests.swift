@@ -51,7 +51,8 @@ import VirtualDisk
             matches: "stale-coordinator",
             """
             The first owner, a, has missed a write. It coordinates a write without a context, which has to replace that
-            one. The other owners report what the object lacked, so a writes once more before it responds.
+            one. The other owners report what the object lacked, so they do not count, and the outcome is unknown. Then a
+            reads what it has missed.
             """)
     }
 
@@ -88,7 +89,7 @@ import VirtualDisk
             """
             The owner c is dead, so the fallback d stores the object in its place, and there are three copies as usual.
             As d does not own the key, it compares its copy with those of the owners until all of them have it. Then it
-            deletes its own.
+            deletes its own. While an owner is away, a may have missed writes, so it reads the key first.
             """)
     }
 

@@ -16,7 +16,7 @@ struct FieldTests {
             _ = try await server.ask("PUT", "/v1/kv/a", ["Content-Type": "text/plain \t"], body: "1")
             #expect(try await server.ask("GET", "/v1/kv/a")["Content-Type"] == "text/plain")
             let fields = ["If-Match": "* ", "X-Toystore-Context": "none ", "Content-Encoding": "identity "]
-            #expect(try await server.ask("PUT", "/v1/kv/a", fields, body: "2").status == 204)
+            #expect(try await server.ask("PUT", "/v1/kv/a?atomic=false", fields, body: "2").status == 204)
         }
     }
 

@@ -16,8 +16,8 @@ struct LongContextTests {
             let batch = try await server.ask("POST", "/v1/kv:batch", body: #"[{"op": "get", "key": "a"}]"#)
             #expect(try batch.json([ReadAnswer].self).first?.context == read["X-Toystore-Context"])
             let tag = ["If-Match": try #require(read["ETag"])]
-            #expect(try await server.ask("PUT", "/v1/kv/a", tag, body: "2").status == 204)
-            #expect(try await server.ask("PUT", "/v1/kv/a", tag, body: "3").status == 412)
+            #expect(try await server.ask("PUT", "/v1/kv/a?atomic=false", tag, body: "2").status == 204)
+            #expect(try await server.ask("PUT", "/v1/kv/a?atomic=false", tag, body: "3").status == 412)
             #expect(try await server.ask("GET", "/v1/kv/a").text == "2")
         }
     }

@@ -200,43 +200,44 @@ struct ValueTests {
 
     @Test("If-Match and If-None-Match make a write depend on what its writer saw")
     func conditions() async throws {
+        let plain = "/v1/kv/a?atomic=false"
         try await TestServer.run { server in
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": "*"], body: "0").status == 412)
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-None-Match": "*"], body: "1").status == 204)
-            let taken = try await server.ask("PUT", "/v1/kv/a", ["If-None-Match": "*"], body: "2")
+            #expect(try await server.ask("PUT", plain, ["If-Match": "*"], body: "0").status == 412)
+            #expect(try await server.ask("PUT", plain, ["If-None-Match": "*"], body: "1").status == 204)
+            let taken = try await server.ask("PUT", plain, ["If-None-Match": "*"], body: "2")
             #expect(taken.status == 412)
             #expect(try taken.problem().outcome == "not-applied")
 
             let read = try await server.ask("GET", "/v1/kv/a")
             let tag = try #require(read["ETag"])
-            let write = try await server.ask("PUT", "/v1/kv/a", ["If-Match": tag], body: "3")
+            let write = try await server.ask("PUT", plain, ["If-Match": tag], body: "3")
             #expect(write.status == 204)
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": tag], body: "4").status == 412)
-            #expect(try await server.ask("DELETE", "/v1/kv/a", ["If-Match": tag]).status == 412)
+            #expect(try await server.ask("PUT", plain, ["If-Match": tag], body: "4").status == 412)
+            #expect(try await server.ask("DELETE", plain, ["If-Match": tag]).status == 412)
             #expect(try await server.ask("GET", "/v1/kv/a").text == "3")
             // The ETag of the client's own write is valid for the next one.
             let own = try #require(write["ETag"])
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": own], body: "5").status == 204)
+            #expect(try await server.ask("PUT", plain, ["If-Match": own], body: "5").status == 204)
 
             let present = try #require(try await server.ask("GET", "/v1/kv/a")["ETag"])
             // A proxy that compresses has made the tag weak.
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": "W/\(present)"], body: "6").status == 204)
+            #expect(try await server.ask("PUT", plain, ["If-Match": "W/\(present)"], body: "6").status == 204)
             for wrong in ["\"nonsense\"", "W/\(present)", "\"\""] {
-                #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": wrong], body: "6").status == 412)
+                #expect(try await server.ask("PUT", plain, ["If-Match": wrong], body: "6").status == 412)
             }
             _ = try await server.ask("PUT", "/v1/kv/b", body: "b")
             let foreign = try #require(try await server.ask("GET", "/v1/kv/b")["ETag"])
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-Match": foreign], body: "7").status == 412)
-            #expect(try await server.ask("DELETE", "/v1/kv/a", ["If-Match": "*"]).status == 204)
-            #expect(try await server.ask("PUT", "/v1/kv/a", ["If-None-Match": "*"], body: "8").status == 204)
+            #expect(try await server.ask("PUT", plain, ["If-Match": foreign], body: "7").status == 412)
+            #expect(try await server.ask("DELETE", plain, ["If-Match": "*"]).status == 204)
+            #expect(try await server.ask("PUT", plain, ["If-None-Match": "*"], body: "8").status == 204)
 
             for (name, value) in [("If-Match", "bare"), ("If-None-Match", tag), ("If-Match", "\(tag), \(own)")] {
-                let refused = try await server.ask("PUT", "/v1/kv/a", [name: value], body: "9")
+                let refused = try await server.ask("PUT", plain, [name: value], body: "9")
                 #expect(refused.status == 400)
                 #expect(try refused.problem().parameter == name)
             }
             #expect(
-                try await server.ask("PUT", "/v1/kv/a", ["If-Match": tag, "If-None-Match": "*"], body: "9").status
+                try await server.ask("PUT", plain, ["If-Match": tag, "If-None-Match": "*"], body: "9").status
                     == 400)
         }
     }
@@ -253,7 +254,8 @@ struct ValueTests {
                 ("DELETE", "none", "If-Match", "*", "the key has no value"),
                 ("PUT", "none", "If-Match", old, "the tag is not an ETag of this key"),
             ] {
-                let problem = try await server.ask(method, "/v1/kv/\(key)", [header: value]).problem()
+                let path = "/v1/kv/\(key)" + (method == "GET" ? "" : "?atomic=false")
+                let problem = try await server.ask(method, path, [header: value]).problem()
                 #expect(problem.status == 412 && problem.parameter == header)
                 #expect(problem.detail.hasPrefix("\(header): \(reason)"))
                 #expect(problem.outcome == (method == "GET" ? nil : "not-applied"))

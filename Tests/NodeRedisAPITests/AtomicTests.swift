@@ -140,15 +140,6 @@ import Testing
         #expect(connection.release() + connection.release() == "$1|1|:0|")
     }
 
-    @Test func `a slow fallback does not renew a value that has expired meanwhile`() throws {
-        let connection = try connect()
-        connection.send("SET a 1 PX 10")
-        (node.hasMajority, node.isHolding) = (false, true)
-        connection.send("EXPIRE a 9")
-        node.wall += 20
-        #expect(connection.release() == ":0|")
-    }
-
     @Test func `an old value that is small is returned while too many replies are unread`() throws {
         let connection = try TestConnection(to: node, budget: ConnectionBudget(limit: 1, unreadByteLimit: 0))
         #expect(connection.send("SET a 1", "SET a 2 XX GET", "GETDEL a", "EXISTS a") == "+OK|$1|1|$1|2|:0|")

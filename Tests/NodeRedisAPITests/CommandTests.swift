@@ -110,12 +110,13 @@ import Testing
     @Test func `the service of another program gets only the requests that it has always got`() throws {
         let client = try TestConnection(isOfAnotherProgram: true)
         client.node.isHolding = true
-        client.send("GETSET a 1")
-        try TestConnection(to: client.node, isOfAnotherProgram: true).send("DEL b")
-        #expect(client.node.held.map { if case .get = $0.request { true } else { false } } == [true, true])
+        client.send("DEL b")
+        #expect(client.node.held.map { if case .get = $0.request { true } else { false } } == [true])
         let other = try TestConnection(isOfAnotherProgram: true)
-        #expect(other.send("SET a 1", "GETSET a 2", "DEL a") == "+OK|$1|1|:1|")
-        #expect(other.send("INCR a") == "-REFUSED the service behind this port has no atomic operations|")
+        #expect(other.send("SET a 1", "DEL a") == "+OK|:1|")
+        for command in ["INCR a", "GETSET a 2"] {
+            #expect(other.send(command) == "-REFUSED the service behind this port has no atomic operations|")
+        }
     }
 
     @Test(arguments: [("*b", 5000, false), ("*b", 100, true), ("", 5000, true)])

@@ -45,7 +45,7 @@ import Testing
         let operatorOptions = [
             "--admit", "--commit", "--cancel", "--check", "--node", "--resume", "--latest", "--token-file",
             "TOYSTORE_TOKEN", "--atomic-db", "--aws", "--read-table", "--write-table", "--channel", "--lost",
-            "--table", "--adopt-archive", "--follow", "--no-archive", "--verify", "--remove",
+            "--table", "--adopt-archive", "--follow", "--no-archive", "--verify", "--remove", "--as-writes",
         ]
         // SwiftPM, redis-cli and groupadd have these.
         let foreignOptions = ["--traits", "--tls", "--system", "--force"]

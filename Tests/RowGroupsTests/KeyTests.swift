@@ -27,7 +27,7 @@ import Testing
         ]
         #expect(
             responses.map { text(keys.result(of: $0)) } == [
-                "outdated", "tooLarge true", "invalid true", "invalid true",
+                "outdated", "tooLarge true", "invalid true",
             ])
         #expect(text(keys.result(of: ListResponse.failure(.invalid("")))) == "unavailable true")
     }

@@ -9,11 +9,13 @@ import WireFormat
     /// Returns R of each read and W of each write that a node with `--read local --write local` gets from a command.
     private func quorums(of arguments: [String]) async throws -> [String] {
         var quorums: [String] = []
+        // Without a prefix, an export would also ask for the tables, which this node cannot name.
+        let prefix = arguments.first == "export" ? ["--prefix", ""] : []
         try await StoringNode.run(answering: { _ in "{}" }, features: [.localQuorums, .readsLocally, .writesLocally]) {
             node in
             node.write("x", at: "a", seconds: 1)
             node.list { _ in ["a"] }
-            let output = await toystoreProgram(arguments, environment: ["TOYSTORE_NODE": node.address])
+            let output = await toystoreProgram(arguments + prefix, environment: ["TOYSTORE_NODE": node.address])
             #expect(output.status == .success, "\(output.complaint)")
             quorums = node.requests.map {
                 switch $0 {

@@ -98,6 +98,12 @@ extension Message {
         return message
     }
 
+    /// Returns whether two encodings differ just in the flag of an atomic operation that only release 0.8 sets.
+    func differsInIgnoredFlag(_ first: ByteBuffer, _ second: ByteBuffer) -> Bool {
+        guard case .atomic? = self as? KeyRequest else { return false }
+        return zip(first.readableBytesView, second.readableBytesView).map(^).filter { $0 != 0 } == [8]
+    }
+
     /// Returns whether the bytes decode to this message.
     func isRead(from bytes: ByteBuffer) throws -> Bool { try Self.decoded(bytes) == self }
 
@@ -115,11 +121,12 @@ extension Message {
         let plain = encoded(encodePlain)
         let isCanonical = hammer(plain, seed: seed, rounds: rounds) {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in
-            let byteCount = buffer.readableBytes
+            let input = buffer
             let message = try Self(decoding: &buffer)
             let again = encoded(message.encodePlain)
+            if message.differsInIgnoredFlag(input, again) { return nil }
             // With fewer bytes, the changed message has extension fields.
-            return message.isCanonical && again.readableBytes >= byteCount ? again : nil
+            return message.isCanonical && again.readableBytes >= input.readableBytes ? again : nil
         }
         let whole = encoded(encode)
         guard isCanonical, whole != plain else { return isCanonical }
