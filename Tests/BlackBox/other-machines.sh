@@ -92,6 +92,10 @@ eventually "$toystore" get cart --r all --node 10.77.0.2
 end "$far_pid"
 refused 1 'is on another machine' "${far_node[@]}" --seed unknown.test --data-dir toystore-data/10.77.0.2-7400
 end "$near_pid"
+tar -xzf "$root/Tests/EarlierReleases/insecure-member.tar.gz" || exit 1
+start_far --seed 10.77.0.1 --data-dir insecure-member
+says far 'continues in the cluster' 60
+kill_now "$far_pid"
 echo "a node joins an insecure cluster by --seed alone, and restarts while its seed is down"
 
 start_near --host 10.77.0.1 --secret-file secret
