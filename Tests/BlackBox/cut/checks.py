@@ -47,6 +47,11 @@ def redis(node, command):
     return False
 
 
+def succeeds(node, *arguments):
+    call = [TOYSTORE, *arguments, "--node", f"{node.host}:{node.port}"]
+    return subprocess.run(call, capture_output=True, check=False).returncode == 0
+
+
 def passes_once(attempt):
     yield
     first = attempt(SMALL)
@@ -65,10 +70,7 @@ def a_tag_passes_once(key):
 
 
 def the_command_takes_a_name_once(key):
-    call = [TOYSTORE, "put", key, "mine", "--if-absent", "--quiet", "--node"]
-    yield from passes_once(
-        lambda node: not subprocess.run([*call, f"{node.host}:{node.port}"], capture_output=True, check=False).returncode
-    )
+    yield from passes_once(lambda node: succeeds(node, "put", key, "mine", "--if-absent", "--quiet"))
 
 
 def a_token_is_taken_once(key):
@@ -123,11 +125,10 @@ def report(name, errors):
     return not wrong
 
 
-def await_status(node, is_healthy):
+def await_health(node):
     deadline = time.monotonic() + 120
-    call = [TOYSTORE, "status", "--check", "--node", f"{node.host}:{node.port}"]
-    while (subprocess.run(call, capture_output=True, check=False).returncode == 0) != is_healthy:
-        assert time.monotonic() < deadline, "the status does not change"
+    while not succeeds(node, "status", "--check"):
+        assert time.monotonic() < deadline, "the cluster does not become healthy"
         time.sleep(0.5)
 
 
@@ -172,7 +173,7 @@ def cut_between_sides():
     step()
     order("heal")
     for node in (SMALL, LARGE):
-        await_status(node, True)
+        await_health(node)
     step()
     results = [
         report(case.__name__.replace("_", " "), [errors.get(run) for each, run in runs if each is case])
@@ -203,7 +204,7 @@ def cut_one_link():
     with ThreadPoolExecutor(3) as pool:
         deleted = [key for key in pool.map(delete_during_put, keys) if key]
     order("heal")
-    await_status(NODES[2], True)
+    await_health(NODES[2])
     assert deleted, "no round has deleted its value"
     return report("a deleted value stays deleted", ["new" in LARGE.values(key) and key for key in deleted])
 
