@@ -153,6 +153,24 @@ run status --check
 stop "$pid"
 echo "a data directory remembers its lost partitions until that is accepted"
 
+# The file `claim`, of a first node that has started without its disk.
+data=$(mktemp -d -p "$folder") subject=claimed-node
+tar -xzf "$root/Tests/EarlierReleases/claimed-node.tar.gz" -C "$data" || exit 1
+open claimed
+[[ $(resp 7402 'GET key') == -REFUSED*'as the member n1 '* ]] || fail "$subject has forgotten the claim"
+stop "$pid"
+echo "a data directory remembers that another cluster has called its node"
+
+# A manifest of version 4.
+data=$(mktemp -d -p "$folder") subject=torn-backup
+tar -xzf "$root/Tests/EarlierReleases/torn-backup.tar.gz" -C "$data" || exit 1
+open restored --timeout 30s
+run restore "$data/torn" --table left --as copy --json
+grep -q '"oneInstant" : false' "$folder/out" || fail "$subject passes for one instant" "$folder/out"
+prints '"balance":\{"N":"100"\}' export - --table copy
+stop "$pid"
+echo "a backup remembers that its tables are not of one instant"
+
 # The file `access` of format 1. Tokens do not depend on the secret, so any will do.
 data=$(mktemp -d -p "$folder")
 tar -xzf "$root/Tests/EarlierReleases/access.tar.gz" -C "$data" || exit 1
