@@ -42,7 +42,7 @@ new_token blind --read '' --write-table shop-
 refused 0 '^imported 1 item$' "$toystore" import --table shop-carts - --token-file blind --tls-ca ca.pem \
     <<<'{"Item":{"id":{"S":"a"}}}'
 refused 6 'may not read the table' "$toystore" export --table shop-carts - --token-file blind --tls-ca ca.pem
-refused 0 'token may not see them all' "$toystore" export - --token-file blind --tls-ca ca.pem
+refused 1 'token may not see them all' "$toystore" export - --token-file blind --tls-ca ca.pem
 says n2 'audit: login refused.*signature does not match the key shop' 5
 says n2 'audit: operation denied.*token:reader.*shop-carts' 5
 prints 'toystore_table_requests_total\{operation="PutItem",result="denied"\} [1-9]' \
