@@ -158,7 +158,7 @@ import Testing
                 (.plainWrite(ByteBuffer(string: "old")), 0...1, Self.written(1)),
                 (.plainWrite(ByteBuffer(string: "new")), 10...11, Self.written(2)),
                 (.atomic(AtomicOperation(.append(ByteBuffer(string: "+")))), 20...21, Self.written(3, "4")),
-                (Self.read, 101...102, Self.found(2, text)))
+                (Self.read, 100...101, Self.found(2, text)))
             return key.checkOrder(during: cut)?.invariant
         }
         #expect(rule(reading: "new") == nil && rule(reading: "new+") == nil)

@@ -155,8 +155,8 @@ struct SiteScript {
         }
         try expectSuccess(cluster.ask(Self.put("other"), of: other.index), of: "a write")
         cluster.run(for: 100)
-        // So only the third owner, which has the other write, can complete the quorum.
-        world.network.cloggedUntil[World.pair(owners[0].index, owners[1].index)] = world.now + 10 * FaultInjector.second
+        // So the second owner answers the first read, and only the third, which has the other write, stores in time.
+        owners[1].commitFactor = 100_000
         guard case .written(let dot, _) = cluster.ask(Self.put("local"), of: owners[0].index), dot.counter == 1 else {
             throw Violation(
                 .localWritesIgnoreOtherSites, "a write of another site has kept a local one from succeeding")

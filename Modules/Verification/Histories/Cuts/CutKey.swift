@@ -35,7 +35,8 @@ package struct CutKey: Sendable {
     package func checkOrder(during cut: Range<Int64>) -> Violation? {
         var relaxed: [AtomicCall] = calls
         for number in calls.indices where calls[number].isPlainWrite && cut.contains(calls[number].began) {
-            relaxed[number].ended = cut.upperBound
+            // A call that begins at the cut's end has to follow it.
+            relaxed[number].ended = cut.upperBound - 1
         }
         switch OrderSearch(relaxed, tolerance: 2 * ClusterClock.tolerance * 1_000_000).run(limit: 500_000) {
         case .linearizable: return nil
