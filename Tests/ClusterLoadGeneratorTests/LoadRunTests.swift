@@ -188,8 +188,11 @@ struct LoadRunTests {
             plan.drain = .milliseconds(200)
             let run = try await LoadRun.open(plan, logger: FakeNode.logger)
             async let result = isMeasurement ? run.measure() : run.writeAllKeys()
-            while node.requests == 0 {
-                await Task.yield()
+            do {
+                while node.requests == 0 { try await Task.sleep(for: .milliseconds(5)) }
+            } catch {
+                // The time limit has passed. The test must not wait for the plan's hour.
+                run.stop()
             }
             await node.stop()
             #expect(await result.lostTargets == [node.endpoint])

@@ -99,9 +99,9 @@ package struct BatchRun: Sendable {
     private func timestamp(at wall: UInt64) -> HybridTimestamp {
         if PlantedBug.atomicWriteIsStampedAnew.isPlanted { return HybridTimestamp(milliseconds: wall, counter: .max) }
         let last: HybridTimestamp = basis.copy.siblings.reduce(.zero) { max($0, $1.timestamp) }
-        guard last != .zero, entries.areOfLastWrite, !PlantedBug.commandHidesPlainWrite.isPlanted else {
-            return max(floor, last)
+        if PlantedBug.commandHidesPlainWrite.isPlanted {
+            return max(HybridTimestamp(milliseconds: wall - min(wall, AtomicCoordination.horizon)), last)
         }
-        return last
+        return last != .zero && entries.areOfLastWrite ? last : max(floor, last)
     }
 }
