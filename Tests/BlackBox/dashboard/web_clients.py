@@ -137,10 +137,11 @@ def only_an_allowed_page_increments(browser):
     # A browser sends these without a preflight request.
     page.goto(f"http://127.0.0.1:{PROXY_PORT}/application")
     for policy in ("origin", "no-referrer"):
-        with page.expect_response(url) as answer:
+        with page.expect_event("requestfailed") as request:
             options = {"method": "POST", "mode": "no-cors", "referrerPolicy": policy}
             page.evaluate("([url, options]) => fetch(url, options).catch(() => {})", [url, options])
-        assert answer.value.status == 403
+        # The browser does not even pass the refusal on to the page.
+        assert "BLOCKED_BY_RESPONSE" in request.value.failure, request.value.failure
     page.goto(f"http://localhost:{PROXY_PORT}/application")
     script = "url => fetch(url, {method: 'POST'}).then(async r => [await r.text(), r.headers.get('X-Toystore-Atomic')])"
     assert page.evaluate(script, url) == ["1", "true"]

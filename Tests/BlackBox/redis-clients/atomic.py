@@ -100,8 +100,9 @@ def after_the_loss() -> None:
         refused(strict, command)
     refused(strict, f"GET {plain}", "2 replicas are needed")
     refused(client, f"GET {voted}", "2 replicas are needed")
-    expect(client.getset(plain, 3), b"1", "GETSET")
-    expect((client.expire(plain, 1000), 0 < client.ttl(plain) <= 1000), (True, True), "EXPIRE")
+    for command in f"GETSET {plain} 3", f"EXPIRE {plain} 1000":
+        refused(client, command)
+    expect((client.set(plain, 3, ex=1000), 0 < client.ttl(plain) <= 1000), (True, True), "SET EX")
     expect((client.delete(plain), client.get(plain)), (1, None), "DEL")
 
 
