@@ -187,8 +187,18 @@ final class SiteHistory {
         else { return false }
         if let context = other.context { return write.dots.contains(where: context.contains) }
         let wasRead: Bool = other.origin.scope != .atomic && other.dots.contains { write.context?.contains($0) == true }
-        return !wasRead
-            && other.ended >= sites.arrival(from: write.origin.site, at: other.origin.site, of: write.origin.began)
+        return !wasRead && placesOfCoordinator(of: other).contains { other.ended >= arrival(of: write, at: $0) }
+    }
+
+    /// Returns the sites at which a write can have been made. A cut can part a usual write's client from its
+    /// coordinator, which then still replaces what has reached its own site.
+    private func placesOfCoordinator(of write: Write) -> [Int] {
+        guard write.origin.scope == .usual, !write.isAcknowledged else { return [write.origin.site] }
+        return (0..<sites.siteCount).filter { write.ended >= arrival(of: write, at: $0) }
+    }
+
+    private func arrival(of write: Write, at site: Int) -> Int64 {
+        sites.arrival(from: write.origin.site, at: site, of: write.origin.began)
     }
 
     private func violation(_ rule: Invariant, _ what: String) -> Violation { Violation(rule, what, key: name) }
