@@ -184,7 +184,8 @@ package enum Script: String, CaseIterable, Sendable {
         case .archive: [1, 2, 3, 5, 8, 10, 11]
         case .emptyVolumes: [1, 2, 3, 4, 5]
         case .returningMember: Array(1...12)
-        case .sites: Array(1...10)
+        // In the last, a cut parts a write's client from its coordinator.
+        case .sites: Array(1...10) + [2_497_658_398_088_994]
         case .localQuorums: Array(1...UInt64(SiteScript.Way.allCases.count))
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
