@@ -4,6 +4,8 @@
 # other nodes continue: other owners coordinate those that the silent node would have coordinated.
 #
 #   silent-node.sh [ROUNDS]    each round takes 20 s
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib/install.sh"
+require_packages jq || exit 1
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 bench_program=${node_program%-node}-bench
@@ -51,13 +53,10 @@ load() {
 # count KIND: adds the result to the totals of this kind.
 count() {
     local kind=$1 answered failed maximum slow
-    answered=$(sed -n 's/^      "operations" : \([0-9]*\),*$/\1/p' "$folder/load.json")
-    failed=$(awk '/"failures" : \{/ { inside = 1; next } /\}/ { inside = 0 } inside { gsub(/[^0-9]/, "", $NF); sum += $NF }
-        END { print sum + 0 }' "$folder/load.json")
-    maximum=$(sed -n 's/^        "max" : \([0-9]*\).*$/\1/p' "$folder/load.json")
-    slow=$(sed -n 's/^        "p99" : \([0-9]*\).*$/\1/p' "$folder/load.json")
-    ((writes[$kind] += answered + failed, failures[$kind] += failed))
+    read -r answered failed maximum slow < <(jq -r '.operations[0] |
+        [.operations, ([.failures[]] | add // 0), .latency.max, .latency.p99] | map(floor) | @tsv' "$folder/load.json")
     [[ -n $slow ]] || fail "the load generator reports no latency" "$folder/load.json"
+    ((writes[$kind] += answered + failed, failures[$kind] += failed))
     ((slow > slowest[$kind])) && slowest[$kind]=$slow
     echo "node $kind: $failed of $((answered + failed)) writes failed, 99 % took up to $((slow / 1000)) ms, all up to" \
         "$((maximum / 1000)) ms"
@@ -87,6 +86,7 @@ for ((round = 0; round < ${1:-1}; round++)); do
     count cut
 done
 for kind in stopped cut; do
+    ((writes[$kind] > 0)) || fail "no write was counted"
     ((failures[$kind] * 50 <= writes[$kind])) || fail "${failures[$kind]} of ${writes[$kind]} writes failed"
     ((slowest[$kind] <= 2000000)) || fail "one in a hundred writes took more than $((slowest[$kind] / 1000)) ms"
 done
