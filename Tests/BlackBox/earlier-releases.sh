@@ -47,8 +47,10 @@ for release in "$root"/Tests/EarlierReleases/*/export.jsonl; do
     # The second start opens what this release has written.
     for directory in clean clean killed killed; do
         subject=${release##*/}/$directory
+        chmod 755 "$data/$directory/store"
         open "$directory"
         has_values && has_deletes
+        [[ $(stat -c %a "$data/$directory/store") == 700 ]] || fail "other users can read the store of $subject"
         stop "$pid"
     done
 

@@ -88,6 +88,8 @@ struct DataDirectory {
 
     /// Opens the directory of an existing member, and updates the member's record.
     func open(_ updateRecord: (inout Member) -> Void) throws(StartFailure) -> NodeHome {
+        // Stores from before 0.8 can be readable for all users.
+        _ = chmod(path + "/store", 0o700)
         do throws(StorageFailure) {
             if let home = try NodeHome.open(
                 in: path, on: fileSystem, bootID: UInt64.random(in: 0...UInt64.max), updateRecord)
