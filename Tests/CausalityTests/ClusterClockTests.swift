@@ -54,6 +54,22 @@ import Testing
         return clock
     }
 
+    @Test(arguments: [hour, -hour]) func `half of the clocks do not change the time, and are reported`(skew: Int64) {
+        var clock = clock(0, [0, 0, 0])
+        for (count, node) in nodes[2...3].enumerated() {
+            #expect(!clock.isSplit, "\(count) wrong clocks")
+            clock.observe(UInt64(Self.wall + skew - 1), of: node, sent: instant(-2), received: instant(0))
+        }
+        #expect(clock.commonTime(at: instant(0)) == CommonTime(UInt64(Self.wall)) && clock.isSplit)
+        #expect(clock.offset(of: nodes[1]) == 0 && clock.offset(of: nodes[2]) == skew)
+    }
+
+    @Test func `clocks that agree at a start count only if they are a majority`() {
+        #expect(start(Self.hour, [Self.hour, Self.hour], members: 6).agreement == .unchecked)
+        #expect(start(0, [0], members: 5).agreement == .unchecked)
+        #expect(start(Self.hour, [Self.hour, Self.hour], members: 5).agreement == .vouched)
+    }
+
     @Test(arguments: [hour, -hour], [2, 3, 4, 5])
     func `two clocks that disagree at a start give both nodes the same bounds`(skew: Int64, members: Int) {
         let bounds = CommonTime(UInt64(Self.wall + min(skew, 0)), .disputed(by: UInt64(Self.hour)))
@@ -68,11 +84,6 @@ import Testing
         var clock = start(0, [0], members: members)
         clock.set(wall: UInt64(Self.wall + skew), at: instant(0))
         #expect(clock.commonTime(at: instant(0)) == CommonTime(UInt64(Self.wall)) && clock.hasMajority)
-    }
-
-    @Test func `two of five clocks that agree are trusted, but not passed on`() {
-        let clock = start(0, [0], members: 5)
-        #expect(clock.agreement == .vouched && !clock.hasMajority)
     }
 
     @Test func `a single node uses its own clock, whatever that shows`() {

@@ -8,8 +8,8 @@ public import StateMachines
 /// the same. If a majority of the clocks are right, all nodes agree on the right time; if a majority are wrong, they
 /// agree on a wrong one.
 ///
-/// While members are down, the clocks that were read may be too few to outvote a wrong one. Then the node keeps to the
-/// last time that it could vouch for. If it has none, it uses the earliest that may be right (``CommonTime``).
+/// Half of the clocks are not a majority, and while members are down, the clocks that were read may be too few to
+/// outvote a wrong one. Then the node keeps to the last time that it could vouch for. If it has none, it uses the earliest that may be right (``CommonTime``).
 ///
 /// The clocks of other nodes are read from timestamps on messages that are exchanged anyway. The error of a reading is
 /// half of the round-trip time (Cristian, "Probabilistic clock synchronization", 1989).
@@ -47,6 +47,8 @@ public struct ClusterClock: Sendable {
     private var vouchedDistance: Int64?
     /// How far this node can vouch for the common time.
     package private(set) var agreement: CommonTime.Agreement = .unchecked
+    /// Whether all clocks were read, and half of them disagree with the others.
+    package private(set) var isSplit: Bool = false
     private var others = 0
     /// Whether ``others`` has been set.
     private var isExpecting = false
@@ -179,18 +181,21 @@ public struct ClusterClock: Sendable {
         }
         let sorted = readings.map(\.distance).sorted()
         let median: Int64 = sorted[(sorted.count - 1) / 2]
-        // Any minority of the clocks may be wrong, and either of two. So the right time is within these bounds.
-        let minority: Int = max(others / 2, min(others, 1))
+        // Any clocks that are not a majority may be wrong, so also half of them. The right time is within these bounds.
+        let minority: Int =
+            PlantedBug.halfOfTheClocksDecide.isPlanted ? max(others / 2, min(others, 1)) : (others + 1) / 2
         let suspects: Int = min(minority, sorted.count - 1)
         let (earliest, latest): (Int64, Int64) = (sorted[sorted.count - 1 - suspects], sorted[suspects])
         let agree: Bool = latest - earliest <= Self.tolerance
+        isSplit = !agree && sorted.count > others
         if agree, suspects == minority, isExpecting || PlantedBug.startVouchesForOwnClock.isPlanted {
             vouchedDistance = median
         }
         if let vouchedDistance {
             (distance, agreement) = (vouchedDistance, .vouched)
         } else if agree {
-            (distance, agreement) = (median, sorted.count > 1 ? .vouched : .unchecked)
+            // Clocks go wrong together, such as those of a site that starts in a cut.
+            (distance, agreement) = (median, sorted.count > 1 && suspects == minority ? .vouched : .unchecked)
         } else if PlantedBug.disputedTimeIsTrusted.isPlanted {
             (distance, agreement) = (earliest, .vouched)
         } else {

@@ -6,7 +6,7 @@ package struct CommonTime: Equatable, Sendable {
         /// The clocks disagree, and too few are known to outvote one. The reading is the earliest that may be right,
         /// and the right time may be this many milliseconds later.
         case disputed(by: UInt64)
-        /// The node has read no clock but its own, although it has peers.
+        /// The node has read too few clocks for a majority, and those agree.
         case unchecked
     }
 

@@ -20,6 +20,8 @@ extension PlantedBug {
     package static var startVouchesForOwnClock: PlantedBug { PlantedBug() }
     /// Of two clocks that disagree, the earlier one counts as right, although a third member is down.
     package static var disputedTimeIsTrusted: PlantedBug { PlantedBug() }
+    /// Of an even number of clocks, the earlier half decides, such as the clocks of one of two sites.
+    package static var halfOfTheClocksDecide: PlantedBug { PlantedBug() }
     /// A tombstone wins against a value that its delete had not seen (weaviate#12361).
     package static var tombstoneBeatsUnseenValue: PlantedBug { PlantedBug() }
     /// A vote removes the siblings that it replaces before it is chosen.

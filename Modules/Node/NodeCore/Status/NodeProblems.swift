@@ -81,7 +81,14 @@ struct NodeProblems {
 
     var clock: HealthProblem? {
         guard case .disputed(let milliseconds) = cluster.clocks.clock.agreement, let name = cluster.ownRecord?.name
-        else { return nil }
+        else {
+            guard cluster.clocks.clock.isSplit else { return nil }
+            // It names no node, so that the status has it once.
+            return HealthProblem(
+                .clock,
+                "half of the clocks disagree with the others, so the members keep to the last time on which most have "
+                    + "agreed: correct the clocks that toystore status names, before you restart members")
+        }
         let (earliest, latest): (NodeID, NodeID) = cluster.clocks.clock.extremes
         return HealthProblem(
             .clock,

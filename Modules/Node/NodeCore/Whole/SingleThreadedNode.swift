@@ -136,6 +136,8 @@ public final class SingleThreadedNode: StateMachine {
 
     /// Whether the node has compared its clock with those of a majority of the members since it started.
     public var hasComparedClocks: Bool { control.hasComparedClocks }
+    /// Whether the health check fails because of the clocks.
+    package var reportsClocks: Bool { control.clockProblem != nil }
 
     /// Returns the number of milliseconds by which a member's clock is ahead of ``time``, or `nil` if it is not known.
     public func clockOffset(of member: NodeID) -> Int64? { control.clockOffset(of: member) }
