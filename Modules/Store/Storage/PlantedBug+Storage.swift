@@ -59,6 +59,8 @@ extension PlantedBug {
     package static var promiseStaysBehind: PlantedBug { PlantedBug() }
     /// A node issues the dots of its lost vote again.
     package static var lostVoteKeepsEpoch: PlantedBug { PlantedBug() }
+    /// A write of a key with a register gets a new actor whenever its first read brings news.
+    package static var newsBeginAnEpoch: PlantedBug { PlantedBug() }
     /// A record is reaped although its vote hides a value.
     package static var hidingVoteIsReaped: PlantedBug { PlantedBug() }
     /// The promises of refused writes fill the part of a disk that is kept for deletes.

@@ -34,14 +34,16 @@ struct Epochs {
 
     /// Returns the epoch of a record into which a copy was merged. A vote that has lost takes its dots with it, so the
     /// epoch ends if this node's last dot is gone.
-    mutating func epoch(after copy: Batch.LocalCopy, merging incoming: Object, into merged: Object) -> UInt64? {
+    mutating func epoch(after copy: Batch.LocalCopy, merging incoming: CausalContext, into merged: Object) -> UInt64? {
         if let before = copy.object, before.hasRegister, !PlantedBug.lostVoteKeepsEpoch.isPlanted {
             let own = ActorID(node: actor, epoch: copy.epoch)
             if merged.context.highestCounter(of: own) < before.context.highestCounter(of: own) {
-                return epoch(after: Batch.LocalCopy(), incoming: merged.context)
+                var known: CausalContext = merged.context
+                known.merge(incoming)
+                return epoch(after: Batch.LocalCopy(), incoming: known)
             }
         }
-        return epoch(after: copy, incoming: incoming.context)
+        return epoch(after: copy, incoming: incoming)
     }
 
     /// Makes every key get a fresh epoch before its next dot.

@@ -5,6 +5,10 @@ import Synchronization
 
 /// Adds clients' writes and other replicas' copies to the local copies.
 struct ObjectWriter {
+    /// The size of a context to which no value adds an actor. It leaves room for concurrent writes and for deletes,
+    /// below what can be decoded.
+    private static let contextLimit: Int = CausalityLimits().actors / 2
+
     var epochs: Epochs
     /// See ``ObjectStore/rebuiltCopies``.
     private(set) var rebuiltCopies = 0
@@ -69,11 +73,15 @@ struct ObjectWriter {
         }
         var incoming = others?.context ?? CausalContext()
         if case .seen(let context) = write.seeing { incoming.merge(context) }
-        // Their copy may have displaced a vote with this node's last dot.
-        let isNewLifetime = others != nil && object.hasRegister
-        guard writeGate.mayIssueDots,
-            let epoch = epochs.epoch(after: isNewLifetime ? Batch.LocalCopy() : copy, incoming: incoming)
-        else { return .refused(.busy) }
+        if PlantedBug.newsBeginAnEpoch.isPlanted, others != nil, object.hasRegister { copy.object = nil }
+        guard writeGate.mayIssueDots, let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else {
+            return .refused(.busy)
+        }
+        if !isDelete, object.context.entryCount >= Self.contextLimit,
+            object.context.highestCounter(of: ActorID(node: epochs.actor, epoch: epoch)) == 0
+        {
+            return .refused(.overLimit(.contextTooLarge(limit: Self.contextLimit)))
+        }
         // So that the object is changed in place.
         copy.object = nil
         clock.comeBack(to: wall)
@@ -137,7 +145,9 @@ struct ObjectWriter {
         if let refusal = admit(incoming, key: key, replacing: copy, by: object, wall: wall, in: &batch) {
             return .refused(refusal)
         }
-        guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { return .refused(.busy) }
+        guard let epoch = epochs.epoch(after: copy, merging: incoming.context, into: object) else {
+            return .refused(.busy)
+        }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         if object.hasRegister { batch.noteIfUnchanged(object, since: copy) }
@@ -196,7 +206,7 @@ struct ObjectWriter {
         let before = copy.object ?? Object()
         var object = before
         let isMerged = object.merge(incoming)
-        guard let epoch = epochs.epoch(after: copy, merging: incoming, into: object) else { throw .busy }
+        guard let epoch = epochs.epoch(after: copy, merging: incoming.context, into: object) else { throw .busy }
         let actor: ActorID = ActorID(node: epochs.actor, epoch: epoch)
         let contextOfHead: CausalContext? = ClosedKeys.contains(key) ? object.context : nil
         let outcome = change(&object, actor)
