@@ -18,6 +18,8 @@ struct Comparison: Sendable {
     let peer: NodeID
     let partitions: PartitionSet
     let began: Instant
+    /// Whether the peer is at another site.
+    var isDistant: Bool = false
     private(set) var phase: Phase
     private(set) var repairedCount = 0
     private(set) var divergence = Divergence()
@@ -56,6 +58,12 @@ struct Comparison: Sendable {
     /// Whether the next step moves objects, and so is subject to the limit of the rate.
     var isExchanging: Bool { exchange != nil }
 
+    /// Whether it exchanges objects with another site.
+    var usesLink: Bool { isDistant && isExchanging }
+
+    /// Whether the current step merges the peer's objects.
+    var isMerging: Bool { if case .merge = exchange?.step { true } else { false } }
+
     func isWaiting(for ticket: TransferTicket) -> Bool {
         local.ticket == ticket || remote.ticket == ticket
     }
@@ -73,6 +81,8 @@ struct Comparison: Sendable {
         var objects: [TransferEntry] = []
         switch exchange?.step {
         case nil, .done: (ours, theirs) = (.query(search.query), .query(search.query))
+        case .checkLocal(let entries): ours = .query(.missing(entries))
+        case .checkRemote(let entries): theirs = .query(.missing(entries))
         case .fetch(let entries): theirs = .query(.load(entries, byteLimit: configuration.batchBytes))
         case .merge(let entries): (ours, objects) = (.merge(entries), entries)
         case .load(let entries): ours = .query(.load(entries, byteLimit: configuration.batchBytes))
@@ -149,7 +159,8 @@ struct Comparison: Sendable {
             guard !difference.onlyRemote.isEmpty else { return apply(search.proceed(), at: now) }
             let wanted = Difference(onlyLocal: [], onlyRemote: difference.onlyRemote)
             exchange = ObjectExchange(wanted, in: space, seed: search.seed)
-        case .found(let difference): exchange = ObjectExchange(difference, in: space, seed: search.seed)
+        case .found(let difference):
+            exchange = ObjectExchange(difference, in: space, seed: search.seed, checksFirst: isDistant)
         case .done: phase = .ended(isComplete: true)
         case .failed: abandon()
         }

@@ -16,6 +16,9 @@ public import StateMachines
 /// ```
 /// The peer that has been due for the longest time comes first. A comparison covers the partitions that both nodes own
 /// and hold. Transfers take care of the others.
+///
+/// Each object should cross a link between sites only once. So a node exchanges objects with one member of another site
+/// at a time, after that member has its hints. What it gets from there, it passes on within its own site at once.
 public struct ReplicaRepair: TransferMachine, Sendable {
     /// How far a peer has been compared since it was away, or since this node's start.
     enum Absence: Equatable, Sendable {
@@ -76,6 +79,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             change(to: view, at: now)
         case .answered(let ticket, _, _), .failed(let ticket), .stored(let ticket, _):
             guard let index = comparisons.firstIndex(where: { $0.isWaiting(for: ticket) }) else { return }
+            if comparisons[index].isMerging { noteCopies(from: comparisons[index].peer, at: now) }
             comparisons[index].receive(event, at: now, into: &effects)
         case .paused(let isPaused):
             isYielding = isPaused
@@ -113,6 +117,16 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             guard isReady(peers[index].node) else { continue }
             (peers[index].absence, peers[index].due, nextDeadline) = (.comparing(since: now), now, now)
         }
+    }
+
+    /// Notes that a peer's objects are being merged. If it is at another site, compares with the members of this one.
+    package mutating func noteCopies(from node: NodeID, at now: Instant) {
+        guard let view, view.isDistant(node), configuration.comparesAfterAbsence else { return }
+        let due: Instant = now.advanced(by: configuration.settlingTime / 4)
+        for index in peers.indices where !view.isDistant(peers[index].node) && peers[index].failures == 0 {
+            peers[index].due = min(peers[index].due, due)
+        }
+        nextDeadline = min(nextDeadline ?? due, due)
     }
 
     private mutating func change(to view: TransferView, at now: Instant) {
@@ -178,6 +192,9 @@ public struct ReplicaRepair: TransferMachine, Sendable {
     private var nextPeer: Int? {
         guard comparisons.count < configuration.concurrency else { return nil }
         return peers.indices.lazy
+            .filter { index in
+                peers[index].absence != .open || peers[index].isRequested || view?.isDistant(peers[index].node) != true
+            }
             .filter { index in peers[index].isReachable && !comparisons.contains { $0.peer == peers[index].node } }
             .min { peers[$0].due < peers[$1].due }
     }
@@ -186,6 +203,8 @@ public struct ReplicaRepair: TransferMachine, Sendable {
     private func deadline(of index: Int) -> Instant {
         switch comparisons[index].phase {
         case .waiting(let end): end
+        case .ready where comparisons[index].usesLink && comparisons[..<index].contains(where: \.usesLink):
+            .distantFuture
         case .ready(let time) where !isYielding: comparisons[index].isExchanging ? max(time, throttle.readyAt) : time
         case .ready, .ended: .distantFuture
         }
@@ -203,6 +222,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             Comparison(
                 of: shared, with: node, in: view.tokenSpace, configuration: configuration, seed: generator.next(),
                 at: now))
+        comparisons[comparisons.count - 1].isDistant = view.isDistant(node)
     }
 
     private mutating func finish(

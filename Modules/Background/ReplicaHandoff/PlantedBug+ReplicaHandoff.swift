@@ -1,6 +1,8 @@
 import PlantedBugs
 
 extension PlantedBug {
+    /// After a cut, hints and all comparisons send each missed value to another site, whatever has arrived there.
+    package static var sitesCatchUpSeparately: PlantedBug { PlantedBug() }
     /// A hint is dropped after the first delivery attempt, even if that failed.
     package static var undeliveredHintIsDropped: PlantedBug { PlantedBug() }
     /// A new owner declares itself a holder after merging only the first copy (riak_kv#1754).

@@ -1,3 +1,4 @@
+import PlantedBugs
 public import Ring
 public import StateMachines
 
@@ -155,6 +156,11 @@ public struct TransferView: Sendable {
 
     /// Returns whether a member is in this node's zone.
     func isInSite(_ node: NodeID) -> Bool { Self.position(of: node, in: siteMembers) != nil }
+
+    /// Returns whether a member is at another site than this node, so that a copy for it crosses a link between them.
+    package func isDistant(_ node: NodeID) -> Bool {
+        hasSite && !isInSite(node) && isMember(node) && !PlantedBug.sitesCatchUpSeparately.isPlanted
+    }
 
     /// Returns the number of a partition's owners in this node's zone, or `nil` unless that is one of several sites.
     func siteOwnerCount(of partition: PartitionID) -> Int? {

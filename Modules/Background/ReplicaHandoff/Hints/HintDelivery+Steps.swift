@@ -1,3 +1,5 @@
+import Causality
+import Hashing
 import PlantedBugs
 import Ring
 import StateMachines
@@ -5,6 +7,13 @@ import StateMachines
 extension HintDelivery {
     var activeCount: Int {
         recipients.indices.count { recipients[$0].isActive }
+    }
+
+    /// Returns whether a recipient that is not active may become so.
+    func hasSlot(for recipient: NodeID) -> Bool {
+        guard activeCount < configuration.concurrency else { return false }
+        guard let view, view.isDistant(recipient) else { return true }
+        return !recipients.indices.contains { recipients[$0].isActive && view.isDistant(recipients[$0].id) }
     }
 
     /// Returns whether there is something to do for a recipient, apart from backoff and throttling: it can be reached,
@@ -106,7 +115,10 @@ extension HintDelivery {
         case (.loading, .stored(_, .loaded(let entries, let byteCount))):
             throttle.charge(byteCount, at: now)
             deliver(entries, to: index, view, at: now, into: &effects)
-        case (.sending, .answered(_, .delivered, _)):
+        case (.sending(_, _, let batch?), .answered(_, .inspected(.missing(let indices)), _))
+        where indices.allSatisfy(batch.indices.contains):
+            send(indices.map { batch[$0] }, to: index, view, at: now, into: &effects)
+        case (.sending(_, _, nil), .answered(_, .delivered, _)):
             recipients[index].backoff.reset()
             drop(recipients[index].inFlight, for: index, into: &effects)
         case (.sending, _) where PlantedBug.undeliveredHintIsDropped.isPlanted:
@@ -144,13 +156,30 @@ extension HintDelivery {
         }
         recipients[index].listing = recipients[index].listing.dropFirst(loaded.count)
         recipients[index].inFlight = inFlight
+        guard !batch.isEmpty, view.isDistant(recipients[index].id) else {
+            return send(batch, to: index, view, at: now, into: &effects)
+        }
+        let ticket: TransferTicket = tickets.next()
+        let hashes: [OfferRequest.Entry] = batch.map {
+            OfferRequest.Entry(token: view.tokenSpace.token(of: $0.key).value, hash: $0.object.hash(key: $0.key))
+        }
+        recipients[index].phase = .sending(
+            ticket, deadline: now.advanced(by: configuration.requestTimeout), offered: batch)
+        effects.emit(.send(.inspect(.missing(hashes), epoch: view.epoch), to: recipients[index].id, ticket))
+    }
+
+    /// Sends the copies that the recipient needs for the hints in flight. Without any, deletes these hints.
+    private mutating func send(
+        _ batch: [TransferEntry], to index: Int, _ view: TransferView, at now: Instant,
+        into effects: inout Effects<TransferEffect>
+    ) {
         if !batch.isEmpty {
             let ticket = tickets.next()
             recipients[index].phase = .sending(
                 ticket, deadline: now.advanced(by: configuration.requestTimeout))
             effects.emit(.send(.deliver(entries: batch, epoch: view.epoch), to: recipients[index].id, ticket))
-        } else if !inFlight.isEmpty {
-            drop(inFlight, for: index, into: &effects)
+        } else if !recipients[index].inFlight.isEmpty {
+            drop(recipients[index].inFlight, for: index, into: &effects)
         } else {
             recipients[index].phase = .idle
             endListingIfDone(index, at: now)
@@ -194,7 +223,7 @@ extension HintDelivery {
         }
         // A recipient that turns out to need nothing now does not use up a slot.
         for _ in recipients.indices {
-            guard activeCount < configuration.concurrency, let index = nextRecipient(at: now) else { break }
+            guard let index = nextRecipient(at: now) else { break }
             advance(index, view, at: now, into: &effects)
         }
         recipients.removeAll { !$0.isActive && !$0.hasWork }
@@ -205,6 +234,7 @@ extension HintDelivery {
         guard throttle.readyAt <= now else { return nil }
         return recipients.indices.filter { index in
             !recipients[index].isActive && recipients[index].readyAt <= now && canProceed(recipients[index])
+                && hasSlot(for: recipients[index].id)
         }.min { recipients[$0].readyAt < recipients[$1].readyAt }
     }
 

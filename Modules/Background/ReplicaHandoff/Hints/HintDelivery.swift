@@ -22,6 +22,9 @@ public import StateMachines
 /// The hints for a recipient are read in passes over the store. A pass consists of listings of about a thousand hints
 /// (``TransferConfiguration/scanLimit``), and the copies for a listing are sent in one or more batches. There is one
 /// batch in flight per recipient, and only a few recipients are served at a time.
+///
+/// Of the members of other sites, one is served at a time, and gets only the copies that it lacks. It passes these on
+/// within its site meanwhile, so that the next one needs few.
 public struct HintDelivery: TransferMachine, Sendable {
     let configuration: TransferConfiguration
     var generator: SeededGenerator
@@ -103,7 +106,7 @@ public struct HintDelivery: TransferMachine, Sendable {
     public mutating func expire(at now: Instant, into effects: inout Effects<TransferEffect>) {
         for index in recipients.indices {
             switch recipients[index].phase {
-            case .sending(_, let deadline) where deadline <= now:
+            case .sending(_, let deadline, _) where deadline <= now:
                 fail(index, at: now)
             case .pushing(var push, let dirtyPartition):
                 push.expire(at: now)
@@ -122,11 +125,10 @@ public struct HintDelivery: TransferMachine, Sendable {
             guard let instant else { return }
             earliest = earliest.map { min($0, instant) } ?? instant
         }
-        let hasFreeSlot = activeCount < configuration.concurrency
         // Iterates over the indices because copying a recipient is expensive.
         for index in recipients.indices {
             switch recipients[index].phase {
-            case .sending(_, let deadline):
+            case .sending(_, let deadline, _):
                 consider(deadline)
             case .pushing(let push, _):
                 consider(push.nextDeadline)
@@ -134,7 +136,7 @@ public struct HintDelivery: TransferMachine, Sendable {
                     consider(throttle.readyAt)
                 }
             case .idle:
-                if recipients[index].isActive || hasFreeSlot, canProceed(recipients[index]) {
+                if recipients[index].isActive || hasSlot(for: recipients[index].id), canProceed(recipients[index]) {
                     consider(max(recipients[index].readyAt, throttle.readyAt))
                 }
             case .scanning, .loading, .dropping:

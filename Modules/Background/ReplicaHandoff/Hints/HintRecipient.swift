@@ -21,14 +21,15 @@ struct HintRecipient: Sendable {
         case idle
         case scanning(TransferTicket)
         case loading(TransferTicket)
-        case sending(TransferTicket, deadline: Instant)
+        /// With an `offered` batch, only its hashes are under way.
+        case sending(TransferTicket, deadline: Instant, offered: [TransferEntry]? = nil)
         case dropping(TransferTicket)
         case pushing(PartitionPush, DirtyPartition)
 
         func owns(_ ticket: TransferTicket) -> Bool {
             switch self {
             case .idle: false
-            case .scanning(ticket), .loading(ticket), .sending(ticket, _), .dropping(ticket): true
+            case .scanning(ticket), .loading(ticket), .sending(ticket, _, _), .dropping(ticket): true
             case .pushing(let push, _): push.owns(ticket)
             default: false
             }

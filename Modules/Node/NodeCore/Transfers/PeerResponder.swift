@@ -75,6 +75,7 @@ struct PeerResponder {
                 cluster.exchange(with: node, at: now, into: &effects)
             } else if entries.allSatisfy({ view.canConfirm($0.partition(in: view), at: epoch) }) {
                 task = .merge(entries)
+                background.machines.noteCopies(from: node, at: now)
             }
         case .inspect(let query, let epoch):
             if case .keys(let scan) = query {

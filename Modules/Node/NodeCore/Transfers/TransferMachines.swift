@@ -93,6 +93,8 @@ final class TransferMachines {
         repair.compareWithReturnedPeers(at: now) { !hints.behind.contains($0) }
     }
 
+    func noteCopies(from node: NodeID, at now: Instant) { repair.noteCopies(from: node, at: now) }
+
     func giveUpRepair(at now: Instant) { inbound.giveUpRepair(at: now) }
 
     /// Begins to catch up again, unless that has begun since the store's count was reached. Returns the effects.
