@@ -155,7 +155,7 @@ extension RequestShardTests {
                 asked += 1
                 switch effects.first {
                 case .send(.coordinate, _, let call)?:
-                    effects = run.receive(.replicaResponse(call, .coordinated(.failed(Self.storageFailure), at: nil)))
+                    effects = run.receive(.replicaResponse(call, .busy))
                 case .store(let call, .write)?:
                     effects = run.receive(.prepared(call, .refused(.storage(.full))))
                 default:

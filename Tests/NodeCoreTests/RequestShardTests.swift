@@ -37,7 +37,7 @@ import Testing
         }
 
         static func view(
-            unreachable: Set<NodeID> = [], holders: Int = 3, members: Int = 3,
+            unreachable: Set<NodeID> = [], holders: Int = 3, members: Int = 3, version: String = Release.version,
             holdings: ((NodeID) -> PartitionSet)? = nil
         ) throws -> ClusterView {
             let ring = try #require(RingConfiguration(partitions: 32, replicas: 3))
@@ -45,7 +45,8 @@ import Testing
                 RequestShardTests.ids.prefix(members).map { id in
                     Member(
                         id: id, name: "\(id.low)", host: "10.0.0.\(id.low)", port: 7400, state: .up,
-                        holdings: holdings?(id) ?? (id.low <= holders ? .all(of: 32) : .none(of: 32)))
+                        holdings: holdings?(id) ?? (id.low <= holders ? .all(of: 32) : .none(of: 32)),
+                        softwareVersion: version)
                 })
             return ClusterView(
                 ring: HashRing(membership, configuration: ring), own: RequestShardTests.ids[0], unreachable: unreachable

@@ -3,6 +3,8 @@ import PlantedBugs
 extension PlantedBug {
     /// A majority of the owners decides, although the holders are others.
     package static var atomicQuorumIgnoresHolders: PlantedBug { PlantedBug() }
+    /// Any majority decides, although the site of the client uses local quorums, and has other writes.
+    package static var roundSkipsSite: PlantedBug { PlantedBug() }
     /// The ballots of a key begin again after it was reaped, below those of an owner that has missed the drop.
     package static var ballotIgnoresGeneration: PlantedBug { PlantedBug() }
     /// A batch that writes nothing is answered without a vote.

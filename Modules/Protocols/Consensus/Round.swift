@@ -13,6 +13,8 @@ package struct Round: Equatable, Sendable {
     private(set) var counted: PositionSet = []
     /// The replicas that may still count.
     package private(set) var outstanding: PositionSet
+    /// The rounds among the replicas of single sites, each of which needs its quorum too.
+    package var sites: [Round] = []
 
     package init(map: ReplicaMap, own: Int?) {
         self.map = map
@@ -44,6 +46,7 @@ package struct Round: Equatable, Sendable {
         if PlantedBug.atomicQuorumIgnoresHolders.isPlanted { return owners >= requirement.owners }
         return owners >= requirement.owners && (replicas & map.holders).count >= requirement.holders
             && (replicas & map.replicas).count >= requirement.replicas
+            && (PlantedBug.roundSkipsSite.isPlanted || sites.allSatisfy { $0.isQuorum(replicas) })
     }
 
     /// Notes the answer of an ``outstanding`` replica.

@@ -18,6 +18,8 @@ extension PlantedBug {
     package static var otherSitesGetNoHints: PlantedBug { PlantedBug() }
     /// A strict local write counts the replicas of other sites if its own has too few.
     package static var strictWriteCountsOtherSites: PlantedBug { PlantedBug() }
+    /// A fallback or another site takes the place of an owner with a full disk, which reads still ask.
+    package static var fullOwnerIsReplaced: PlantedBug { PlantedBug() }
     /// While a partition has more holders than owners, reads and writes use the quorum sizes for the owners alone
     /// (riak_kv#1754).
     package static var formerHoldersAreNotCounted: PlantedBug { PlantedBug() }

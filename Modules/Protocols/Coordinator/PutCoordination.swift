@@ -52,8 +52,9 @@ public enum PutOutcome: Hashable, Sendable {
 /// ```
 /// Rules:
 /// - An owner that cannot be reached is replaced by the next fallback, unless the put is strict. So is one
-///   that rejects the write, if fallbacks were offered, and while the client waits, one that does not answer within the
+///   that is too busy, if fallbacks were offered, and while the client waits, one that does not answer within the
 ///   fallback delay. The fallback's acknowledgement counts in its place, but not towards PW.
+/// - Nothing counts in the place of a replica whose disk is full or has failed, because reads still ask that replica.
 /// - When the put finishes, a coordinator that is an owner stores a durable hint for every owner or holder that has not
 ///   acknowledged, even if it was considered reachable. The exception is a replica with a fallback, because a fallback
 ///   sends its copies to all owners itself.
@@ -82,6 +83,8 @@ public struct PutCoordination: Sendable {
     private var failed: PositionSet = []
     /// The replicas that have stored the write, and know others that it has not seen.
     private var reported: PositionSet = []
+    /// The replicas that cannot store the write, but go on answering reads.
+    package private(set) var refused: PositionSet = []
 
     /// The owners and holders that are replaced, with their fallbacks, at most one pair for each replica. The
     /// coordinator can be a fallback.
@@ -174,6 +177,21 @@ public struct PutCoordination: Sendable {
         return fail(position)
     }
 
+    /// Handles a node whose disk is full or has failed.
+    package mutating func refuse(_ position: Int) -> PutStep {
+        if (outstanding & map.replicas).contains(position), !PlantedBug.fullOwnerIsReplaced.isPlanted {
+            refused.insert(position)
+        }
+        return fail(position)
+    }
+
+    /// Whether the replicas that have not refused the write are too few, so that a read could miss it for long.
+    package var isRefused: Bool {
+        !refused.isEmpty
+            && ((map.owners - refused).count < requirement.owners
+                || (map.holders - refused).count < requirement.holders)
+    }
+
     /// Handles a replica that cannot be reached, or has rejected the write.
     public mutating func fail(_ position: Int) -> PutStep {
         guard sent.contains(position), !acknowledged.contains(position), !failed.contains(position) else {
@@ -223,7 +241,7 @@ public struct PutCoordination: Sendable {
     /// already has the object.
     private mutating func addFallback(for replica: Int) -> PositionSet {
         guard isSloppy, isPrepared, map.replicas.contains(replica), replica != own,
-            !(acknowledged | reported).contains(replica),
+            !(acknowledged | reported | refused).contains(replica),
             !replacements.contains(where: { $0.replica == replica })
         else { return [] }
         if map.fallbacks.contains(own), !failed.contains(own), !replacements.contains(where: { $0.fallback == own }) {
@@ -243,7 +261,7 @@ public struct PutCoordination: Sendable {
         for (replica, fallback) in replacements where reported.isEmpty && acknowledged.contains(fallback) {
             all.insert(replica)
         }
-        return all
+        return all - refused
     }
 
     private var shortfall: (required: Int, available: Int)? {
@@ -256,6 +274,7 @@ public struct PutCoordination: Sendable {
 
     private var hasLastResort: Bool {
         (isSloppy || !distant.isEmpty && PlantedBug.strictWriteCountsOtherSites.isPlanted) && requirement.primaries == 0
+            && !isRefused
     }
 
     /// Whether there are W copies if new and former owners count for each other. Without the change of the membership,

@@ -44,6 +44,17 @@ import WireFormat
         #expect(try KeyRequest(decoding: &bytes) == request)
     }
 
+    @Test func `the origin of a forwarded operation is an extension field`() throws {
+        var command = AtomicCommand(AtomicOperation(.increment(1)), on: Self.key)
+        let view = PlacementView(epoch: RingEpoch(measure: 1, digest: 2), fingerprint: 3)
+        var expected = encoded(PeerRequest.coordinate(.atomic(command), view: view, lease: nil).encode)
+        expected.writeMultipleIntegers(47 as UInt8, 16 as UInt16, 7 as UInt64, 8 as UInt64)
+        command.origin = NodeID(high: 7, low: 8)
+        let forward = PeerRequest.coordinate(.atomic(command), view: view, lease: nil)
+        #expect(encoded(forward.encode) == expected)
+        #expect(try PeerRequest(decoding: &expected) == forward)
+    }
+
     @Test func `a program can relay an operation through the public types`() throws {
         let command = AtomicCommand(AtomicOperation(.increment(1)), on: Self.key, timeout: 5_000_000)
         let forward = PeerRequest.coordinate(

@@ -30,7 +30,7 @@ struct AtomicRequests {
         guard let slot = submitted.insert(assignment) else { return context.fail(put, with: context.busy) }
         let submission: Submission = Submission(
             key: put.key, token: put.token.value, operation: operation, latest: put.latest, deadline: put.deadline,
-            origin: Submission.Origin(shard: context.configuration.index, slot: slot))
+            origin: Submission.Origin(shard: context.configuration.index, slot: slot), siteOf: put.origin(in: context))
         context.emit(.atomic(.submit(submission)))
     }
 

@@ -42,6 +42,13 @@ final class KeyProposer {
 
     var hasPrograms: Bool { batch.contains { $0?.operation.isProgram == true } }
 
+    /// The nodes whose sites have to take part in the rounds of the batch.
+    var sitesOf: [NodeID] {
+        batch.reduce(into: []) { nodes, submission in
+            if let node = submission?.siteOf, !nodes.contains(node) { nodes.append(node) }
+        }
+    }
+
     /// Returns the batch as it runs. Operations that cannot take effect after `start` are too late.
     func entries(after start: Instant? = nil) -> [Proposal.Entry] {
         batch.map { submission in
@@ -89,9 +96,14 @@ final class KeyProposer {
 
     /// Ends the batch. An operation that cannot have been applied runs with the next one if `failure` returns `nil`.
     func fail(into effects: inout [AtomicEffect], _ failure: (KeyFailure.Outcome) -> KeyFailure?) {
+        failEach(into: &effects) { _, outcome in failure(outcome) }
+    }
+
+    /// Ends the batch in the same way, with a failure for each operation.
+    func failEach(into effects: inout [AtomicEffect], _ failure: (Submission, KeyFailure.Outcome) -> KeyFailure?) {
         var again: [Submission] = []
         for case (let index, let submission?) in batch.enumerated() {
-            if let failure = failure(outcome(of: submission, at: index)) {
+            if let failure = failure(submission, outcome(of: submission, at: index)) {
                 effects.append(.respond(.failed(failure), to: submission.origin))
             } else {
                 again.append(submission)

@@ -48,7 +48,7 @@ package enum KeyRequest: Equatable, Sendable {
     }
 
     /// Returns the request with a time to live replaced by a fixed expiry, at a time that may be wrong. A value lives
-    /// at least as long as it should. A node that has read only its own clock leaves the time to live to the
+    /// at least as long as it should. A node that has read too few clocks leaves the time to live to the
     /// coordinator, and gives a strict read no time.
     package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> KeyRequest {
         if case .get(var get) = self, get.followsRegisters {
@@ -72,6 +72,8 @@ package struct AtomicCommand: Equatable, Sendable {
     package let operation: AtomicOperation
     /// In nanoseconds; `nil` for the node's default.
     package var timeout: Int64?
+    /// The node that has forwarded it, if that uses local quorums. A quorum of that node's site has to take part.
+    package var origin: NodeID?
 
     package init(_ operation: AtomicOperation, on key: ByteBuffer, timeout: Int64? = nil) {
         self.key = key

@@ -83,6 +83,8 @@ extension ExtensionTag {
     static let backlogs: ExtensionTag = ExtensionTag(rawValue: 40)
     /// In ``NodeStatistics``: 1 byte, which is 1 if the node reads or writes with local quorums by default.
     static let usesLocalQuorums: ExtensionTag = ExtensionTag(rawValue: 41)
+    /// In a forwarded atomic operation: the ID of the node whose site has to take part, 16 bytes.
+    static let origin: ExtensionTag = ExtensionTag(rawValue: 47)
     /// In a ``RoutingTable``: the zone of each member.
     static let zones: ExtensionTag = ExtensionTag(rawValue: 48)
 }

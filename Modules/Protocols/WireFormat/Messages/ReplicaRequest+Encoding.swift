@@ -16,7 +16,7 @@ public import StateMachines
 // Releases before 0.2 do not read 6 and 7.
 //
 // Extension fields: of a read or a store, the generation; of 1, the hash of the reader's copy;
-// of 2, that the write has no context; of any, a TraceCarrier.
+// of 2, that the write has no context; of an atomic operation, its origin; of any, a TraceCarrier.
 
 extension PeerRequest {
     private enum Tag: UInt8 {
@@ -32,6 +32,9 @@ extension PeerRequest {
         encodeUpToTrace(into: &buffer)
         trace?.encodeField(into: &buffer)
         if case .read(_, _, _, let hash?) = self { buffer.writeExtension(.knownHash) { $0.writeInteger(hash) } }
+        if case .coordinate(.atomic(let command), _, _) = self, let origin = command.origin {
+            buffer.writeExtension(.origin) { $0.writeNodeID(origin) }
+        }
     }
 
     private func encodeUpToTrace(into buffer: inout ByteBuffer) {
@@ -96,11 +99,12 @@ extension PeerRequest {
             case .coordinate, .time: false
             }
         var (generation, asksForUnseen): (ReapGeneration, Bool) = (.first, false)
-        var knownHash: UInt64?
+        var (knownHash, origin): (UInt64?, NodeID?)
         try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
             if tag == .trace { trace = try TraceCarrier(decoding: &field) }
             if tag == .asksForUnseen { asksForUnseen = true }
             if tag == .knownHash { knownHash = try field.decodeInteger(as: UInt64.self, "hash of a copy") }
+            if tag == .origin { origin = try field.decodeNodeID("origin") }
             if tag == .generation, hasGeneration { generation = try ReapGeneration(decoding: &field) }
         }
         switch self {
@@ -112,6 +116,9 @@ extension PeerRequest {
                 purpose = .write(view)
             }
             self = .store(key: key, object: object, purpose: purpose, generation: generation)
+        case .coordinate(.atomic(var command), let view, let lease):
+            command.origin = origin
+            self = .coordinate(.atomic(command), view: view, lease: lease)
         case .coordinate, .time:
             break
         }

@@ -1,4 +1,5 @@
 import Coordinator
+import PlantedBugs
 import StateMachines
 
 /// A write of this node's client that another node coordinates.
@@ -51,6 +52,8 @@ struct ForwardWork {
     /// The reason for the last rejection: the node was overloaded, could not assign dots yet, or could not write to its
     /// disk.
     var refusal: KeyFailure?
+    /// The nodes among ``tried`` that could not write to their disks.
+    var disks: PositionSet = []
 
     /// What the coordinator has received.
     enum State {
@@ -102,9 +105,20 @@ struct ForwardWork {
     /// The coordinator, for a failure.
     var missing: [MissingMember] { plan.members(at: PositionSet(current)) }
 
-    /// Whether a fallback may coordinate the write. It does not have the copies of the owners that have rejected the
-    /// write, so it could not check a precondition.
-    var allowsFallback: Bool { put.options.sloppy && (refusal == nil || !put.request.dependsOnValue) }
+    /// Whether a fallback or another site may coordinate the write. These do not have the copies of the owners that have
+    /// rejected the write, so they could not check a precondition. And most owners could answer a read without it.
+    var allowsFallback: Bool {
+        put.options.sloppy && (refusal == nil || !put.request.dependsOnValue)
+            && (2 * (disks & plan.map.owners).count <= plan.map.owners.count
+                || PlantedBug.fullOwnerIsReplaced.isPlanted)
+    }
+
+    /// Notes that the current coordinator has rejected the write.
+    mutating func note(_ failure: KeyFailure) {
+        refusal = failure
+        if case .busy = failure { return }
+        disks.insert(current)
+    }
 
     /// Returns the next coordinator: the best of those that were not tried, or else a silent one again.
     ///
@@ -157,7 +171,7 @@ struct ForwardWork {
         (state, contacted) = (.sent(Delivery(leaseEnd: end, lateCount: lateCount, checked: now)), now)
         let left: Int64 = now.nanoseconds(to: put.deadline)
         let request: WriteRequest = put.request.forwarded(
-            timeout: max(left - min(left / 10, 50_000_000), 1_000_000),
+            timeout: max(left - min(left / 10, 50_000_000), 1_000_000), origin: put.origin(in: context),
             write: plan.isLocal ? .local : .size(put.size(context.configuration).clamped))
         let call: CallID = CallID(.forwards, slot, position: current)
         context.emit(.send(.coordinate(request, view: plan.placement, lease: lease), to: node, call: call))
@@ -166,13 +180,13 @@ struct ForwardWork {
 }
 
 extension WriteRequest {
-    fileprivate func forwarded(timeout: Int64, write: QuorumLevel) -> WriteRequest {
+    fileprivate func forwarded(timeout: Int64, origin: NodeID?, write: QuorumLevel) -> WriteRequest {
         switch self {
         case .plain(var request):
             (request.options.timeout, request.options.writeLevel) = (timeout, write)
             return .plain(request)
         case .atomic(var command):
-            command.timeout = timeout
+            (command.timeout, command.origin) = (timeout, origin)
             return .atomic(command)
         }
     }

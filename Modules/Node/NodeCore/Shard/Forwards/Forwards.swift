@@ -46,7 +46,9 @@ struct Forwards {
 
     /// Looks for another coordinator, after this node has rejected a write without any effect.
     mutating func begin(after own: Assignment, _ refusal: KeyFailure, _ context: inout ShardContext) {
-        let work = ForwardWork(put: own.put, plan: own.plan, current: own.own, tried: own.rejectedBy, refusal: refusal)
+        var work = ForwardWork(
+            put: own.put, plan: own.plan, current: own.own, tried: own.rejectedBy.all, disks: own.rejectedBy.disks)
+        work.note(refusal)
         guard let slot = works.insert(work, alarm: nil) else { return context.fail(own.put, with: context.busy) }
         tryNext(slot, &context)
     }
@@ -69,7 +71,8 @@ struct Forwards {
         }
         works.remove(slot)
         // The copy of a coordinator only counts if its view of the partition is that of the plan.
-        let own: Assignment = Assignment(put: put, plan: work.plan, own: next, rejectedBy: work.tried)
+        let own: Assignment = Assignment(
+            put: put, plan: work.plan, own: next, rejectedBy: Rejections(all: work.tried, disks: work.disks))
         context.refer(context.agrees(work.plan.placement, about: put.token) ? .coordinate(own) : .route(put))
     }
 
@@ -156,7 +159,7 @@ struct Forwards {
     }
 
     private mutating func rejected(_ slot: SlotID, with refusal: KeyFailure, _ context: inout ShardContext) {
-        works.change(slot) { $0.refusal = refusal }
+        works.change(slot) { $0.note(refusal) }
         tryNext(slot, &context)
     }
 

@@ -65,9 +65,12 @@ struct FirstRead {
         var request: GetRequest = GetRequest(key: put.key, options: RequestOptions(read: size, sloppy: isSloppy))
         request.options.readsLocally = plan.isLocal
         let delay: Int64 = context.configuration.fallbackDelay
-        let patience: Int64 = min(
-            context.now.nanoseconds(to: put.deadline) / 2,
-            delay + (plan.isLocal ? delay : plan.roundTrip(to: plan.map.holders & plan.map.reachable)))
+        var patience: Int64 = context.now.nanoseconds(to: put.deadline) / 2
+        // Without fallbacks, the write would wait for the same replicas.
+        if count == 1 || plan.isLocal || plan.view.ring.members.count > plan.replicas.count {
+            let trip: Int64 = plan.isLocal ? delay : plan.roundTrip(to: plan.map.holders & plan.map.reachable)
+            patience = min(patience, delay + trip)
+        }
         let deadline: Instant = isRequired ? put.deadline : context.now.advanced(byNanoseconds: patience)
         return Read(request, for: .firstRead(slot, put.caller), began: context.now, deadline: deadline)
     }

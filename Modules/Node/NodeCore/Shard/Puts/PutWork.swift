@@ -25,8 +25,7 @@ struct PutWork {
     var isStale = false
     /// Whether a replica has had no room for the page of a group.
     var lacksRoom: Bool = false
-    /// The nodes that rejected the write before, when they were asked to coordinate it.
-    private let rejectedBy: PositionSet
+    private let rejectedBy: Rejections
 
     init(_ assignment: Assignment, generation: ReapGeneration, _ configuration: ShardConfiguration) {
         (put, plan, own, rejectedBy) = (assignment.put, assignment.plan, assignment.own, assignment.rejectedBy)
@@ -161,6 +160,10 @@ struct PutWork {
             // If one acknowledgement is enough, the cause is this node's disk rather than a missing member.
             if let failure = local.failure, required <= 1 {
                 .storage(failure.description, outcome: outcome)
+            } else if coordination.isRefused {
+                .storage(
+                    "the disk is full or has failed at "
+                        + plan.members(at: coordination.refused).map(\.name).joined(separator: ", "), outcome: outcome)
             } else {
                 .unavailable(required: required, available: available, missing: missing, outcome: outcome)
             }

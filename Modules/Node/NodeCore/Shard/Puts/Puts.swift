@@ -139,7 +139,7 @@ struct Puts {
     mutating func committed(_ call: CallID, _ failure: StorageFailure?, _ context: inout ShardContext) {
         guard works.read(call.slot, { $0.own == call.position && $0.local.isInBatch }) == true else { return }
         works.change(call.slot) { $0.local.commit(failure) }
-        if failure == nil { acknowledgeOwnCopy(call.slot, &context) } else { failed(call, &context) }
+        if failure == nil { acknowledgeOwnCopy(call.slot, &context) } else { answered(call, .failed, &context) }
     }
 
     private mutating func acknowledgeOwnCopy(_ slot: SlotID, _ context: inout ShardContext) {
@@ -217,6 +217,8 @@ struct Puts {
         case .stored(let isDurable):
             advance(call.slot, &context) { $0.coordination.acknowledge(call.position, isDurable: isDurable) }
         case .storedButUnseen:
+            // The write may wait for a silent replica until its deadline. Later ones must not do the same.
+            doubt.noteDisturbance(at: context.now)
             let isDurable: Bool = context.configuration.isDurable
             advance(call.slot, &context) { $0.report(call.position, isDurable: isDurable) }
         case .differentView:
@@ -224,10 +226,13 @@ struct Puts {
             context.disagree(with: work.plan.node(at: call.position))
             works.change(call.slot) { $0.isStale = true }
             works.setAlarm(context.retryTime(of: work.put.began, before: work.put.deadline), of: call.slot)
-        case .lacksRoom:
-            works.change(call.slot) { $0.lacksRoom = true }
-            failed(call, &context)
-        case .busy, .failed, .damaged, .copy, .nonVotingCopy, .same, .coordinated, .tooLate, .time, .farewell:
+        case .lacksRoom, .failed:
+            if response == .lacksRoom { works.change(call.slot) { $0.lacksRoom = true } }
+            advance(call.slot, &context) { [down = context.down] work in
+                work.offerFallbacks(down: down)
+                return work.coordination.refuse(call.position)
+            }
+        case .busy, .damaged, .copy, .nonVotingCopy, .same, .coordinated, .tooLate, .time, .farewell:
             failed(call, &context)
         }
     }

@@ -75,6 +75,14 @@ final class ReceivedPut: Sendable {
         return bytes == AtomicOperation.lossMark
     }
 
+    /// Returns the node whose site has to take part in an atomic operation. A majority of all owners need not have the
+    /// local writes of that site, and its local reads need not meet that majority.
+    func origin(in context: borrowing ShardContext) -> NodeID? {
+        guard case .atomic(let command) = request, !isOfGroup else { return nil }
+        if isFromPeer { return command.origin }
+        return context.configuration.readsLocally || context.configuration.writesLocally ? context.view.own : nil
+    }
+
     /// Returns why no coordinator could accept the write, if there is a reason.
     func refusal(under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> KeyFailure? {
         let (view, owners): (ClusterView, Int) = (plan.view, plan.map.owners.count)
@@ -140,8 +148,14 @@ struct Assignment {
     let plan: ReplicaPlan
     /// The position of this node in the plan.
     let own: Int
-    /// The nodes that were asked to coordinate the write before, and rejected it.
-    var rejectedBy: PositionSet = []
+    var rejectedBy: Rejections = Rejections()
+}
+
+/// The nodes that were asked to coordinate a write before, and certainly have not applied it.
+struct Rejections {
+    var all: PositionSet = []
+    /// Those whose disks are full or have failed.
+    var disks: PositionSet = []
 }
 
 extension KeyFailure {
@@ -155,7 +169,9 @@ extension KeyFailure {
                 .overLimit(.contentTypeTooLong(let limit)):
                 .tooLarge(limit: limit)
             case .overLimit(.contextTooLarge(let limit)):
-                .invalid("with this context, that of the key would exceed \(limit) entries")
+                .invalid(
+                    "the context of the key would exceed \(limit) entries: write without a context, or delete the key "
+                        + "and wait until it is reaped")
             case .busy, .tooLate, .otherGeneration, .suspended, .reapedLately, .needsMajority:
                 .busy(retryAfterMilliseconds: retryAfter)
             case .storage(let failure) where failure.isLackOfRoom && ClosedKeys.contains(key):

@@ -44,6 +44,13 @@ struct ReplicaPlan {
     /// The owners and holders of all sites.
     var wholeMap: ReplicaMap { ReplicaMap(of: replicas, without: [], reachable: map.reachable) }
 
+    /// Returns the owners and holders that count for the local quorums of a node.
+    func map(ofSiteOf node: NodeID) -> ReplicaMap {
+        let site: Site = node == view.own ? view.site : Site(of: node, in: view.ring)
+        return ReplicaMap(
+            of: replicas, without: PositionSet(bits: site.outsiders(among: replicas)), reachable: map.reachable)
+    }
+
     /// The holders of other sites that can be reached, to which a sloppy request turns last.
     var distantHolders: PositionSet { distant & map.reachable & PositionSet(bits: replicas.holdsMask) }
 
