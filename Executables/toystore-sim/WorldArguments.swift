@@ -57,6 +57,9 @@ struct WorldArguments: ParsableArguments {
     @Option(help: "Whether the clients race on few keys, over links with unequal delays: true or false.")
     var races: Bool = false
 
+    @Option(help: "Number of sites: 0, 2 or 3. (default: by the seed, without --nodes and --faults)")
+    var sites: Int?
+
     @Option(parsing: .unconditional, help: "Partition the network once more, for this many simulated days: 0 to 30.")
     var partitionDays = 0
 
@@ -69,6 +72,8 @@ struct WorldArguments: ParsableArguments {
         guard (3...12).contains(nodes) else {
             throw ValidationError("--nodes: 3 to 12, not \(nodes): the invariants assume three copies")
         }
+        if let sites, ![0, 2, 3].contains(sites) { throw ValidationError("--sites: 0, 2 or 3, not \(sites)") }
+        guard sites ?? 0 == 0 || !races else { throw ValidationError("--sites and --races exclude each other") }
         guard (0...30).contains(partitionDays) else {
             throw ValidationError("--partition-days: 0 to 30, not \(partitionDays)")
         }
@@ -86,7 +91,7 @@ struct WorldArguments: ParsableArguments {
     /// Returns the options of a run.
     func options(seed: UInt64) -> RunOptions {
         var options = RunOptions(seed: seed)
-        options.nodes = nodes
+        (options.nodes, options.sites) = (nodes, sites)
         options.isReaping = reaping
         options.isListing = listing
         options.hasTables = tables || archive || streams == true

@@ -42,7 +42,9 @@ struct Races {
     /// Runs races after a run with the usual clients. They have faults only if the seed has drawn those of that run.
     static func drill(after run: RunOptions) -> Violation? {
         var options: RunOptions = RunOptions(seed: run.seed)
-        (options.isRacing, options.nodes, options.tracer) = (true, run.seed % 4 < 2 ? 3 : run.nodes, run.tracer)
+        (options.isRacing, options.nodes, options.tracer) = (
+            true, run.seed % 4 < 2 ? 3 : run.sites == 0 ? run.nodes : 5, run.tracer
+        )
         if run.areFaultsFixed || run.seed.isMultiple(of: 2) { (options.faults, options.areFaultsFixed) = ([], true) }
         guard var violation = Simulation(options).run().violation else { return nil }
         violation.story.append("the drill alone: \(options.command)")

@@ -33,6 +33,9 @@ public struct RunOptions: Sendable {
     package var hasCache: Bool = false
     /// Whether racers take the place of the usual clients. Without faults, the links then have unequal delays.
     package var isRacing: Bool = false
+    /// The number of sites, each with three replicas: 0, 2 or 3. By default, the seed chooses, unless the nodes or the
+    /// faults are given. A run with sites has at least three ``nodes`` at each.
+    package var sites: Int?
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
     public var partitionDays = 0
@@ -45,6 +48,9 @@ public struct RunOptions: Sendable {
     public init(seed: UInt64) {
         self.seed = seed
     }
+
+    /// Whether the seed chooses the ``sites``, if they are not given.
+    var drawsSites: Bool { nodes == 5 && !areFaultsFixed && !isRacing }
 
     var usesStreams: Bool {
         var generator = SeededGenerator(seed: seed ^ 0x5_74ea)
@@ -90,6 +96,9 @@ public struct RunOptions: Sendable {
         }
         if isRacing {
             command += " --races true"
+        }
+        if let sites, sites > 0 || drawsSites {
+            command += " --sites \(sites)"
         }
         if partitionDays > 0 {
             command += " --partition-days \(partitionDays)"

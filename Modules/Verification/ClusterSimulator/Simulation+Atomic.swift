@@ -27,9 +27,10 @@ final class AtomicClients: ClusterUnderTest {
     private var programs: Set<Int> = []
     private var votes = VoteChecker()
     private let world: World
+    private let side: ClientSide
 
     init(_ options: RunOptions, in world: World) {
-        self.world = world
+        (self.world, side) = (world, ClientSide(of: world))
         generator = SeededGenerator(seed: options.seed ^ 0xa70_41c)
         duelRarity = 1 << generator.below(3)
         // With few keys, their operations meet more often.
@@ -43,7 +44,7 @@ final class AtomicClients: ClusterUnderTest {
     }
 
     var now: Int64 { world.now }
-    var running: [Int] { world.running }
+    var running: [Int] { side.running }
     func life(of node: Int) -> UInt32 { world.life(of: node) }
 
     func submit(_ request: KeyRequest, operation: Int, to node: Int) {
@@ -52,7 +53,7 @@ final class AtomicClients: ClusterUnderTest {
             request = program
             programs.insert(operation)
         }
-        world.submit(request, operation: Self.firstRequest + operation, to: node)
+        side.submit(request, operation: Self.firstRequest + operation, to: node)
     }
 
     /// Records the response to a request of the workload.
@@ -222,8 +223,10 @@ extension Simulation {
     /// Sends a request to one node after another. Returns whether it was done, as it must be unless the key is lost.
     @discardableResult
     private func insist(on kind: AtomicCall.Kind, for index: Int, _ atomic: AtomicClients) throws(Violation) -> Bool {
-        for attempt in 0...max(world.running.count, 4) {
-            let node = world.running[(index + attempt) % world.running.count]
+        // Without members at the site of the clients, there are no local writes either.
+        let running: [Int] = atomic.running.isEmpty ? world.running : atomic.running
+        for attempt in 0...max(running.count, 4) {
+            let node = running[(index + attempt) % running.count]
             let request = atomic.workload.send(kind, for: index, to: node, in: atomic)
             try run(for: AtomicWorkload.timeout + FaultInjector.second) { _ in atomic.workload.isIdle }
             if atomic.workload.call(request).call.outcome == .done { return true }

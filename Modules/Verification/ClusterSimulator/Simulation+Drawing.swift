@@ -47,6 +47,7 @@ extension Simulation {
     /// Returns the main options that were drawn, for the report.
     static func describe(_ cluster: WorldOptions, _ load: WorkloadOptions) -> String {
         "partitions \(cluster.ring.partitions), zones \(cluster.zones), shards \(cluster.shards), "
+            + (cluster.sites?.home.map { "local quorums at site \($0), " } ?? "")
             + "bulk copies \(cluster.bulkBatches > 0 ? "on" : "off"), earlier releases \(cluster.earlierReleases), "
             + "durability \(cluster.durability == .sync ? "sync" : "interval (kills in place of power cuts)"), "
             + "clients \(load.clients), R \(load.read), W \(load.write)"

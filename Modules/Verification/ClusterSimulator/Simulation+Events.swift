@@ -98,11 +98,11 @@ extension Simulation {
         case .reply(let operation, let response):
             try reply(operation, response)
         case .clientsLost(let host, let life):
-            workload.nodeStopped(Int(host), life: life, in: world)
+            workload.nodeStopped(Int(host), life: life, in: clientSide)
         case .giveUp(let operation):
             try giveUp(operation)
         case .turn(let client):
-            workload.handle(.turn(client: client), in: world)
+            workload.handle(.turn(client: client), in: clientSide)
         case .feedTurn(let turn, let client):
             feeds?.take(turn: turn, of: client)
         case .queried(let number, let answer) where number >= WorldArchive.firstQuery:
@@ -174,7 +174,7 @@ extension Simulation {
     private func reply(_ number: Int, _ response: Response) throws(Violation) {
         let operation = workload.history.operations[number]
         let reading = world.evidence.clockReadings.removeValue(forKey: number)
-        guard workload.handle(response, to: number, in: world) else { return }
+        guard workload.handle(response, to: number, in: clientSide) else { return }
         if case .write(let write) = operation.kind {
             workload.history.keys[operation.key].writes[write].hasComparedClocks =
                 world.evidence.lastUncomparedClock < operation.began
@@ -226,7 +226,7 @@ extension Simulation {
     private func giveUp(_ number: Int) throws(Violation) {
         let operation = workload.history.operations[number]
         guard operation.outcome == .pending else { return }
-        workload.giveUp(number, in: world)
+        workload.giveUp(number, in: clientSide)
         let key = workload.history.keys[operation.key].name
         try checkSilence(of: world.hosts[operation.node], operation.life, since: operation.began, key: key)
     }

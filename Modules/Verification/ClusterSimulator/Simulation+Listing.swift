@@ -36,14 +36,16 @@ extension Simulation {
         // Later phases add keys that no client has written.
         guard world.now - Self.recoveryTime < faultsEnded else { return }
         world.after(Int64(listing.generator.below(400)) * FaultInjector.millisecond, .listingTurn)
-        let running = world.running
+        let running = clientSide.running
         guard !workload.isStopped, !running.isEmpty else { return }
         // The delays of `lateControl` add up, so further scans would block a connection long after the faults.
         guard world.connections.links.allSatisfy({ $0.drainsAt < world.now + 2 * FaultInjector.second }) else { return }
         let host = world.hosts[running[Int(listing.generator.below(UInt64(running.count)))]]
         let request = listing.drawRequest(among: workload.history.keys)
         listing.requests.append((request, host.index, world.now))
-        world.deliver(.node(.list(request, client: UInt64(listing.requests.count - 1))), to: host, life: host.life)
+        var sent: ListRequest = request
+        sent.options = clientSide.options(for: request.options)
+        world.deliver(.node(.list(sent, client: UInt64(listing.requests.count - 1))), to: host, life: host.life)
     }
 
     /// Checks the response to a request for a page.
@@ -53,9 +55,11 @@ extension Simulation {
         (listing.cursor, listing.lastSuccess) = (page.next ?? 0, world.now)
         var known = KnownWrites(before: began)
         if rules.listingsAreComplete, !formerMembers.contains(world.hosts[host].id) {
-            let replicas = world.ring.replicas
+            let replicas = workload.replicas
             known.strictCopies = replicas - (request.options.read ?? .quorum).resolved(owners: replicas) + 1
-            if request.options.sloppy, hasFixedOwners { known.sloppyCopies = page.missing.count + 1 }
+            if request.options.sloppy, hasFixedOwners, replicas == world.ring.replicas {
+                known.sloppyCopies = page.missing.count + 1
+            }
         }
         let tokens = request.cursor...(page.next.map { $0 - 1 } ?? .max)
         let candidates = workload.history.keys.filter {

@@ -82,7 +82,7 @@ extension Simulation {
         // The clients' last timers must be over before they begin again.
         try run(for: workload.options.pause)
         workload.isStopped = false
-        workload.start(in: world)
+        workload.start(in: clientSide)
         try run(for: FaultInjector.second)
         try direct(.compare)
         let reported = RepairChecker(world: world).status.divergentKeys

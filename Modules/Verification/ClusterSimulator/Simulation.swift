@@ -16,6 +16,7 @@ import WireFormat
 public final class Simulation {
     let options: RunOptions
     let world: World
+    let clientSide: ClientSide
     var workload: Workload
     var injector: FaultInjector
     var answers = AnswerChecker()
@@ -65,17 +66,23 @@ public final class Simulation {
     /// (`FaultOptions`), and the seeds of the world, the workload and the fault injector. Another order of these draws
     /// gives each seed another run, as does any change of a protocol.
     init(_ options: RunOptions, adjust: (inout WorkloadOptions) -> Void) {
+        var options: RunOptions = options
+        let sites: SiteLayout? = SiteLayout.draw(for: &options)
         self.options = options
         listing = ListingClient(seed: options.seed)
         var generator = SeededGenerator(seed: options.seed)
         var cluster = Self.drawCluster(for: options, using: &generator)
+        sites?.adjust(&cluster)
         var load = Self.drawClients(of: cluster, seed: options.seed, using: &generator)
+        sites?.adjust(&load)
         races = options.isRacing ? Races(options, cluster: &cluster, load: &load) : nil
         adjust(&load)
-        let faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
+        var faults = FaultOptions(drawing: options.faults, isEach: options.areFaultsFixed, seed: generator.next())
+        sites?.adjust(&faults)
         if faults[.evict] > 0 { cluster.evictAfter = .seconds(5 << Int(options.seed % 3)) }
         cluster.firstEvictionFactor = 1 + Int(options.seed % 2)
         world = World(options: cluster, seed: generator.next())
+        clientSide = ClientSide(of: world)
         atomic = options.isAtomic ? AtomicClients(options, in: world) : nil
         feeds = options.hasFeeds ? FeedClients(in: world, seed: options.seed) : nil
         switch (options.hasGroups ? atomic : nil, options.hasTables) {
@@ -85,7 +92,8 @@ public final class Simulation {
         case (let atomic?, true): (groups, tables) = (nil, ClusterTables(in: world, beside: atomic, for: options))
         }
         let omissions = options.omissions
-        workload = Workload(load, replicas: cluster.ring.replicas, seed: generator.next()) { client, turn in
+        workload = Workload(load, replicas: sites?.home == nil ? cluster.ring.replicas : 3, seed: generator.next()) {
+            client, turn in
             omissions.contains(turn, of: .client(client))
         }
         let nodes = min(max(options.nodes, 1), 12)
@@ -121,6 +129,7 @@ public final class Simulation {
             try reapAll()  // 9
             try readAtomicKeys()  // 10: once more, because reaping must not have changed them
             try checkAtomicCalls()
+            if rules.hasOneRelease { try RecordGrowth(in: ScriptedCluster(in: world)).check() }
         } catch {
             violation = error
             violation?.story = story(of: error)
@@ -182,7 +191,7 @@ public final class Simulation {
             ("races", races != nil),
         ]
         furtherChecks = clients.filter(\.areOn).map(\.name)
-        workload.start(in: world)
+        workload.start(in: clientSide)
         if let atomic { atomic.workload.start(in: atomic) }
         world.after(FaultInjector.second, .check)
         if options.isListing { world.after(0, .listingTurn) }
@@ -225,7 +234,7 @@ public final class Simulation {
         (workload.isStopped, injector.isResting) = (true, true)
         try run(for: time - 2 * margin)
         (workload.isStopped, injector.isResting) = (false, false)
-        workload.start(in: world)
+        workload.start(in: clientSide)
         if let atomic {
             atomic.workload.isStopped = false
             atomic.workload.start(in: atomic)
@@ -272,7 +281,7 @@ public final class Simulation {
             // A node of release 0.1 cannot tell others that its copy is damaged, so only its own read repairs it.
             for attempt in 0...max(world.running.count, 4) where !auditedKeys[key] {
                 let running = world.running
-                workload.audit(key, at: running[(key + attempt) % running.count], in: world)
+                workload.audit(key, at: running[(key + attempt) % running.count], in: clientSide)
                 _ = try run(for: workload.options.timeout + FaultInjector.second) { $0.workload.isIdle }
             }
             guard auditedKeys[key] || isLost(workload.history.keys[key].key) else {

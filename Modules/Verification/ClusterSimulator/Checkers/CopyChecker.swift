@@ -95,17 +95,19 @@ struct CopyChecker {
             return nil
         }
         let replicas = ring.replicas(of: ring.partition(of: key.token))
-        var lacking: [Int] = []
-        for position in 0..<replicas.count where replicas.holds(at: position) {
+        var (lacking, owners, holders): ([Int], Int, Int) = ([], 0, 0)
+        for position in 0..<replicas.count {
             let id = ring.members[Int(replicas[position])].id
-            guard let host = world.hosts.first(where: { $0.id == id }) else { continue }
-            if !copies[host.index].mayHave(dot) {
-                lacking.append(host.index)
-            }
+            let host: SimulatedHost? = world.hosts.first { $0.id == id }
+            // A local read asks only the replicas of its site.
+            guard host.map(world.isHome) ?? true else { continue }
+            if position < replicas.ownerCount { owners += 1 }
+            guard replicas.holds(at: position) else { continue }
+            holders += 1
+            if let host, !copies[host.index].mayHave(dot) { lacking.append(host.index) }
         }
         // If there are more holders than owners, a read asks as many more.
-        let asked =
-            QuorumSize.quorum.resolved(owners: replicas.ownerCount) + max(replicas.holderCount - replicas.ownerCount, 0)
+        let asked = QuorumSize.quorum.resolved(owners: owners) + max(holders - owners, 0)
         guard lacking.count >= asked else { return nil }
         return Violation(
             .holdersMeet,
@@ -124,7 +126,7 @@ extension CopyChecker {
         for position in 0..<replicas.ownerCount where replicas.holds(at: position) {
             let id = ring.members[Int(replicas[position])].id
             guard !write.replicas.contains(id), let host = world.hosts.first(where: { $0.id == id }) else { continue }
-            if !copies[host.index].mayHave(dot) {
+            if world.isHome(host), !copies[host.index].mayHave(dot) {
                 return Violation(
                     .newHoldersHaveAll,
                     "strict write \(number) (\(dot)) was acknowledged before host \(host.index) became a holder, but "

@@ -92,6 +92,9 @@ final class Evidence {
 }
 
 extension SingleThreadedNode {
-    /// Whether the node has compared enough clocks to outvote a wrong one. Of two, either may be wrong.
-    fileprivate var knowsRightTime: Bool { hasComparedClocks && view.ring.members.count > 2 }
+    /// Whether the node has compared enough clocks to outvote a wrong one. Of an even number, either half may be
+    /// wrong. ``TimeChecker`` judges a node that says so.
+    fileprivate var knowsRightTime: Bool {
+        hasComparedClocks && view.ring.members.count > 2 && commonTime.agreement == .vouched
+    }
 }

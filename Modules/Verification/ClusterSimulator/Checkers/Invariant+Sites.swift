@@ -4,7 +4,7 @@ import Histories
 extension Invariant {
     static let ofSites: [Invariant] = [
         .sitesReadTheirWrites, .localWritesReplace, .localWritesIgnoreOtherSites, .concurrentWritesStay,
-        .sitesOutlastCuts, .sitesHaveTheirShares,
+        .sitesOutlastCuts, .sitesHaveTheirShares, .recordsStaySmall, .catchingUpIsFrugal,
     ]
 
     /// The writes of a destroyed site are excused.
@@ -21,4 +21,9 @@ extension Invariant {
         "sitesOutlastCuts", "in a cut, each site serves plain keys, nobody is evicted, and other requests end early")
     static let sitesHaveTheirShares: Invariant = Invariant(
         "sitesHaveTheirShares", "each site with three members has three owners of each partition")
+    /// Every run checks it, also without sites.
+    static let recordsStaySmall: Invariant = Invariant(
+        "recordsStaySmall", "the record of a key does not grow with the number of its writes")
+    static let catchingUpIsFrugal: Invariant = Invariant(
+        "catchingUpIsFrugal", "after a cut, the link between two sites carries at most three copies of what was missed")
 }

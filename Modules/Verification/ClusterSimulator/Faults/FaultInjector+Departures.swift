@@ -22,13 +22,21 @@ extension FaultInjector {
     }
 
     /// Whether a member may be told to leave. The departure of a node and of its clone cannot be told apart.
-    func canLeave(_ host: SimulatedHost) -> Bool { host.index != lossyHost || options[.clone] == 0 }
+    func canLeave(_ host: SimulatedHost, in world: World) -> Bool {
+        (host.index != lossyHost || options[.clone] == 0) && keepsSite(without: host, in: world)
+    }
+
+    /// Returns whether the site of a host, if it has one, keeps three members without it and the lossy host.
+    func keepsSite(without host: SimulatedHost, in world: World) -> Bool {
+        world.options.sites == nil
+            || stayingHosts(world).count { $0.zone == host.zone && $0 !== host && $0.index != lossyHost } >= 3
+    }
 
     /// Returns a host that can leave, so that more than N members remain.
     mutating func randomHostThatCanLeave(_ world: World) -> SimulatedHost? {
         let staying = stayingHosts(world)
-        guard staying.count > world.ring.replicas + 1 else { return nil }
-        let candidates = staying.filter(canLeave)
+        let candidates = staying.filter { canLeave($0, in: world) }
+        guard staying.count > world.ring.replicas + 1, !candidates.isEmpty else { return nil }
         return candidates[Int(generator.below(UInt64(candidates.count)))]
     }
 

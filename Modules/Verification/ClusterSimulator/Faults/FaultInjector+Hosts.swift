@@ -47,6 +47,10 @@ extension FaultInjector {
     private mutating func setClock(in world: World) {
         world.marks.count(.clockJump)
         let host = world.hosts[(lossyHost + 1) % min(initialHosts, world.hosts.count)]
+        // Fewer members could leave those clocks a majority.
+        if let skew = world.options.sites?.skew, !mayRemoveRunningMembers {
+            return setClocks(ofSiteOf: host, to: generator.chance(1, in: 3) ? 0 : skew, in: world)
+        }
         let (hour, day): (Int64, Int64) = (3_600_000, 86_400_000)
         switch generator.below(4) {
         case 0: host.wallSkew = 0
@@ -66,6 +70,15 @@ extension FaultInjector {
         guard generator.chance(1, in: 4) else { return }
         // The nodes start again at different times, so some have the wrong clock and too few others to outvote it.
         for host in world.hosts { world.end(host, by: .kill) }
+    }
+
+    /// Changes the wall clocks of three hosts of one site, which can be half of all.
+    private mutating func setClocks(ofSiteOf host: SimulatedHost, to skew: Int64, in world: World) {
+        let site: [SimulatedHost] = Array(world.hosts.filter { $0.zone == host.zone }.prefix(3))
+        for host in site { host.wallSkew = skew }
+        world.report("the wall clocks of the hosts \(site.map(\.index)) are \(skew) ms ahead")
+        guard generator.chance(1, in: 4) else { return }
+        for host in generator.chance(1, in: 2) ? site : world.hosts { world.end(host, by: .kill) }
     }
 
     private func pause(_ host: SimulatedHost, for time: Int64, in world: World) {
@@ -142,6 +155,10 @@ extension FaultInjector {
         // Drawn after the others, so that those stay the same for each seed.
         if kind == .fullDisk, generator.chance(2, in: 3) {
             fillNearly(host, in: world)
+        }
+        guard kind == .fullDisk, chosen == nil, world.options.sites != nil, generator.chance(1, in: 2) else { return }
+        for other in world.hosts where other.zone == host.zone && other !== host && other.node != nil {
+            disturbDisk(kind, of: other, in: world)
         }
     }
 

@@ -94,7 +94,10 @@ extension FaultInjector {
         guard count > 1 else { return }
         var side = [Int](repeating: 0, count: count)
         var bridge: Int?
-        switch generator.below(4) {
+        switch generator.below(world.options.sites == nil ? 4 : 8) {
+        case 4...:
+            let site: Int? = world.hosts[Int(generator.below(UInt64(count)))].zone
+            side = world.hosts.map { $0.zone == site ? 1 : 0 }
         case 0:
             side[Int(generator.below(UInt64(count)))] = 1
         case 1:

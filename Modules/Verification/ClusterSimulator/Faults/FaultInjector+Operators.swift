@@ -25,7 +25,7 @@ extension FaultInjector {
     }
 
     private mutating func leaveOnBothSides(_ world: World) {
-        let candidates = stayingHosts(world).filter(canLeave)
+        let candidates = stayingHosts(world).filter { canLeave($0, in: world) }
         for side in split(world) {
             let hosts = candidates.filter { side.contains($0.index) }
             for host in commitMost(of: hosts, on: side, in: world, MembershipChange.leave) {

@@ -10,7 +10,7 @@ extension FaultInjector {
     mutating func failForGood(_ kind: FaultKind, in world: World) {
         let host = world.hosts[lossyHost]
         guard !host.isGone, !isLossyDiskReplaced, !world.directory.hasClones, !hasRemovedRunningMember,
-            stayingHosts(world).count > world.ring.replicas
+            stayingHosts(world).count > world.ring.replicas, keepsSite(without: host, in: world)
         else { return }
         world.report("host \(host.index) fails for good")
         world.marks.count(.permanentFailure)
@@ -59,7 +59,7 @@ extension FaultInjector {
         retire(host, in: world)
     }
 
-    private var mayRemoveRunningMembers: Bool { [.evict, .twoRemovals, .turnover].contains { options[$0] > 0 } }
+    var mayRemoveRunningMembers: Bool { [.evict, .twoRemovals, .turnover].contains { options[$0] > 0 } }
 
     /// Whether a membership has removed the node of a host, or has already forgotten it.
     func isRemoved(_ host: SimulatedHost, in membership: Membership) -> Bool {

@@ -225,6 +225,10 @@ enum PlantedBugList {
                 .removalIgnoresLocalWrites, .proposerHidesLocalWrites, .localWriteAsksForReports, .cutCountsAsAbsence,
             ]
         ),
+        (
+            .siteTroubles,
+            [.fullOwnerIsReplaced, .halfOfTheClocksDecide, .newsBeginAnEpoch, .roundSkipsSite, .sitesCatchUpSeparately]
+        ),
         (.emptyVolumes, [.replacementGivesUpQuorum, .concurrentRemovalsLoseQuorum]),
         (.returningMember, [.waitIgnoresHints, .waitIgnoresStrays, .waitIgnoresComparison]),
         (.lostPartition, [.lostPartitionsAreForgotten]),

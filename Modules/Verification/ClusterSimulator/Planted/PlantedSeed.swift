@@ -115,6 +115,9 @@ extension RunOptions {
             case "--races":
                 guard let isRacing = Bool(value) else { return nil }
                 self.isRacing = isRacing
+            case "--sites":
+                guard let sites = Int(value) else { return nil }
+                self.sites = sites
             case "--partition-days":
                 guard let days = Int(value) else { return nil }
                 partitionDays = days

@@ -84,6 +84,8 @@ package enum Script: String, CaseIterable, Sendable {
     case sites
     /// A site has to keep its local writes, in the way that the seed chooses. One is a cut of an hour (``SiteScript``).
     case localQuorums
+    /// Sites meet full disks, wrong clocks and more, in the way that the seed chooses (``SiteTroubleScript``).
+    case siteTroubles
     /// Writes of one key overlap at different nodes, in the way that the seed chooses (``RaceScript``).
     case races
     /// A put is replaced while it is under way, in the way that the seed chooses (``ReplacedWriteScript``).
@@ -187,6 +189,7 @@ package enum Script: String, CaseIterable, Sendable {
         // In the last, a cut parts a write's client from its coordinator.
         case .sites: Array(1...10) + [2_497_658_398_088_994]
         case .localQuorums: Array(1...UInt64(SiteScript.Way.allCases.count))
+        case .siteTroubles: Array(1...UInt64(SiteTroubleScript.Way.allCases.count))
         case .races: Array(1...UInt64(RaceScript.allCases.count))
         case .replacedWrites: Array(1...UInt64(ReplacedWriteScript.allCases.count))
         default: [1, 2]
@@ -216,6 +219,9 @@ package enum Script: String, CaseIterable, Sendable {
         case .sites: SiteDrill(seed: seed).run()
         case .localQuorums:
             SiteScript.run(SiteScript.Way.allCases[Int(seed % UInt64(SiteScript.Way.allCases.count))], seed: seed)
+        case .siteTroubles:
+            SiteTroubleScript.run(
+                SiteTroubleScript.Way.allCases[Int(seed % UInt64(SiteTroubleScript.Way.allCases.count))], seed: seed)
         case .drainedDisks: DrainDrill(filling: .disks, seed: seed).run()
         case .drainedMemory: DrainDrill(filling: .memory, seed: seed).run()
         case .security: SecurityDrill(seed: seed).run()
@@ -319,7 +325,7 @@ package enum Script: String, CaseIterable, Sendable {
             .shardSettings, .snapshots, .archive, .gaps, .promotedArchive, .earlyExpiry, .cache, .standby,
             .interruptedPoint, .lateMerge,
             .retiredOrigin, .earlierPlace, .stalledFollower, .archiveHealth, .largeGroup, .distance, .sites,
-            .localQuorums, .emptyVolumes,
+            .localQuorums, .siteTroubles, .emptyVolumes,
             .returningMember, .lostPartition, .unknownLoss:
             break
         }

@@ -21,8 +21,13 @@ final class ScriptedCluster {
     private(set) var listings: [Int: ListResponse] = [:]
     private(set) var outcomes: [Int: GroupOutcome] = [:]
 
-    init(options: WorldOptions, seed: UInt64) {
-        world = World(options: options, seed: seed)
+    convenience init(options: WorldOptions, seed: UInt64) {
+        self.init(in: World(options: options, seed: seed))
+    }
+
+    /// Takes over a world, whose faults and clients then do nothing more.
+    init(in world: World) {
+        self.world = world
         holds = Holds(in: world)
     }
 

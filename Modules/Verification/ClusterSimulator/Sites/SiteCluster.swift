@@ -76,10 +76,9 @@ final class SiteCluster {
         let seed: SimulatedHost? = running.first { $0.zone == site } ?? running.first
         guard let host = world.addHost() else { throw Violation(.starts, "the script has too many hosts") }
         host.zone = site
-        for other in world.hosts where other.zone != site {
-            let pairs: [Int] = [World.pair(host.index, other.index), World.pair(other.index, host.index)]
-            for pair in pairs { world.network.delays[pair] = trip }
-            if isCut, [site, other.zone].contains(cuts.last?.site) { world.network.block(pairs) }
+        world.delayPackets(of: host, toOtherSitesBy: trip)
+        for other in world.hosts where other.zone != site && isCut && [site, other.zone].contains(cuts.last?.site) {
+            world.network.block([World.pair(host.index, other.index), World.pair(other.index, host.index)])
         }
         try cluster.starting {
             try world.createNode(

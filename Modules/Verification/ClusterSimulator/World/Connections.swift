@@ -28,6 +28,11 @@ final class Connections {
     /// Returns the links of a directed pair of hosts in all lanes.
     func links(of pair: Int) -> Range<Int> { pair * laneCount..<(pair + 1) * laneCount }
 
+    /// Returns the host that has opened a connection.
+    func asker(over number: Int) -> SimulatedHost? {
+        opened[number].link < 0 ? nil : world.hosts[ends(of: Int(opened[number].link)).requester]
+    }
+
     /// Returns the requesting and the responding host of a link, and its lane.
     func ends(of link: Int) -> (requester: Int, responder: Int, lane: Int) {
         let pair = link / laneCount

@@ -29,6 +29,7 @@ extension World {
     ) throws(StorageFailure) {
         guard let host = addHost() else { return }
         host.weight = weight
+        place(host, like: other)
         // A node refuses to wait if a member could not read its record.
         host.isWaiting = waits && invitation?.membership.oldMember() == nil
         try createNode(on: host, joining: invitation, replacing: other.map { (id: $0, isAlive: true) })
@@ -69,6 +70,7 @@ extension World {
         directory.hasClones = true
         clone.isDamaged = host.isDamaged
         hosts.append(clone)
+        place(clone, like: host.id)
         directory.hostOfPort[address.port] = index
     }
 

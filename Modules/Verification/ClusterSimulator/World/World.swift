@@ -66,6 +66,9 @@ final class World {
     /// The indices of the hosts with a running node.
     var running: [Int] { hosts.indices.filter { hosts[$0].node != nil } }
 
+    /// Returns how often the node of a host has ended.
+    func life(of node: Int) -> UInt32 { hosts[node].life }
+
     static func pair(_ from: Int, _ to: Int) -> Int { from * pairStride + to }
 
     var pairCount: Int { options.hostLimit * Self.pairStride }
