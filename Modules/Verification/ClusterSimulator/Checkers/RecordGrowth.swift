@@ -23,12 +23,26 @@ struct RecordGrowth {
         let set: AtomicOperation = AtomicOperation(.set(Self.value, contentType: "", .never))
         guard let first = cluster.world.running.first else { return }
         _ = cluster.ask(.atomic(AtomicCommand(set, on: Self.keys[1])), of: first)
+        delayFirstOwners()
         let before: [Int] = write(rounds: 4)
         for (key, (before, after)) in zip(Self.keys, zip(before, write(rounds: 24)))
         // Any node may coordinate its first write only now.
         where after > before + cluster.nodes.count {
             throw Violation(
                 .recordsStaySmall, "the context of \(String(buffer: key)) has grown from \(before) to \(after) entries")
+        }
+    }
+
+    /// Lets the writes of other sites reach each site's first owner last, so that its first reads bring news.
+    private func delayFirstOwners() {
+        let world: World = cluster.world
+        guard let ring = world.mergedRing else { return }
+        let owners: [SimulatedHost] = ring.ownerIDs(of: ring.partition(of: ring.tokenSpace.token(of: Self.keys[1])))
+            .compactMap { id in world.hosts.first { $0.id == id } }
+        for owner in owners where owner === owners.first(where: { $0.zone == owner.zone }) {
+            for other in world.hosts where other.zone != owner.zone {
+                world.network.delays[World.pair(other.index, owner.index)] += 30 * FaultInjector.millisecond
+            }
         }
     }
 
