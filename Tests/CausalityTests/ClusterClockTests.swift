@@ -64,6 +64,14 @@ import Testing
         #expect(clock.offset(of: nodes[1]) == 0 && clock.offset(of: nodes[2]) == skew)
     }
 
+    @Test func `a time is adopted only if it differs by more than the error of a reading`() {
+        var clock = start(0, [Self.hour], members: 2)
+        for (offset, kept) in [(0, 0), (100, 0), (200, 0), (300, 300)] as [(Int64, Int64)] {
+            clock.adopt(UInt64(Self.wall + offset - 1), sent: instant(-2), received: instant(0))
+            #expect(clock.time(at: instant(0)) == UInt64(Self.wall + kept))
+        }
+    }
+
     @Test func `clocks that agree at a start count only if they are a majority`() {
         #expect(start(Self.hour, [Self.hour, Self.hour], members: 6).agreement == .unchecked)
         #expect(start(0, [0], members: 5).agreement == .unchecked)

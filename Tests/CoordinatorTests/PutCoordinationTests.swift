@@ -33,6 +33,19 @@ import Testing
         #expect(put.expire() == PutStep(hint: [1, 3], isFinished: true))
     }
 
+    @Test func `the fallback of a slow owner stops counting when that turns out to be full`() {
+        let map = ReplicaMap(owners: [0, 1, 2], holders: [0, 1, 2], fallbacks: [3], reachable: [0, 1, 2, 3])
+        var put = PutCoordination(
+            map: map, requirement: .write(.quorum, primaries: nil, durable: nil, map: map), isSloppy: true, own: 0)
+        _ = (put.begin(), put.prepared(), put.acknowledge(0, isDurable: true))
+        #expect(put.refuse(1) == PutStep())
+        #expect(put.useFallbacks() == PutStep(sendToFallbacks: [3]))
+        #expect(put.refuse(2) == PutStep())
+        #expect(
+            put.acknowledge(3, isDurable: true)
+                == PutStep(hint: [1, 2], reply: .unavailable(required: 2, available: 1, .unknown), isFinished: true))
+    }
+
     /// Returns a put that is prepared at 0, whose site has 0 to 2. The other site has 3 to 5.
     private func localPut(unreachable: PositionSet = [], durable: QuorumSize? = nil, isSloppy: Bool) -> (
         PutCoordination, PutStep

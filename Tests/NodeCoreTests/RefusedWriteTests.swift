@@ -44,5 +44,6 @@ import VirtualDisk
         try store.commit()
         #expect("\(try #require(cluster.put("cart", "x", of: 0).failure))".contains("delete the key"))
         #expect(try cluster.ask(.put(PutRequest(key: key, content: .tombstone)), of: 0).dot != nil)
+        #expect(try cluster.put("cart", "by the same actor", of: 0).dot != nil)
     }
 }

@@ -18,7 +18,7 @@ public import StateMachines
 /// and hold. Transfers take care of the others.
 ///
 /// Each object should cross a link between sites only once. So a node exchanges objects with one member of another site
-/// at a time, after that member has its hints. What it gets from there, it passes on within its own site at once.
+/// at a time, and gives its hints up to a period first. What it gets from there, it passes on within its own site.
 public struct ReplicaRepair: TransferMachine, Sendable {
     /// How far a peer has been compared since it was away, or since this node's start.
     enum Absence: Equatable, Sendable {
@@ -139,7 +139,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             let isReachable = view.isReachable(node) && view.supports(.antiEntropy, at: node)
             if isReachable, !peer.isReachable {
                 // Hints get a head start, because they need no search.
-                peer.due = max(peer.due, now.advanced(by: retryDelay))
+                peer.due = max(peer.due, now.advanced(by: retryDelay * (view.isDistant(node) ? 12 : 1)))
             }
             peer.isReachable = isReachable
             if isFirst || !isReachable, configuration.comparesAfterAbsence, view.supports(.antiEntropy, at: node) {
@@ -191,10 +191,10 @@ public struct ReplicaRepair: TransferMachine, Sendable {
     /// The index of the peer to compare with next, or `nil` if there is none or no slot is free.
     private var nextPeer: Int? {
         guard comparisons.count < configuration.concurrency else { return nil }
+        // Those with other sites wait for each other, and must leave room for the own site.
+        let hasDistantSlot: Bool = 2 * comparisons.count(where: \.isDistant) < configuration.concurrency
         return peers.indices.lazy
-            .filter { index in
-                peers[index].absence != .open || peers[index].isRequested || view?.isDistant(peers[index].node) != true
-            }
+            .filter { index in hasDistantSlot || view?.isDistant(peers[index].node) != true }
             .filter { index in peers[index].isReachable && !comparisons.contains { $0.peer == peers[index].node } }
             .min { peers[$0].due < peers[$1].due }
     }

@@ -9,7 +9,8 @@ public import StateMachines
 /// agree on a wrong one.
 ///
 /// Half of the clocks are not a majority, and while members are down, the clocks that were read may be too few to
-/// outvote a wrong one. Then the node keeps to the last time that it could vouch for. If it has none, it uses the earliest that may be right (``CommonTime``).
+/// outvote a wrong one. Then the node keeps to the last time that it could vouch for. If it has none, it uses the
+/// earliest that may be right (``CommonTime``).
 ///
 /// The clocks of other nodes are read from timestamps on messages that are exchanged anyway. The error of a reading is
 /// half of the round-trip time (Cristian, "Probabilistic clock synchronization", 1989).
@@ -117,7 +118,10 @@ public struct ClusterClock: Sendable {
     public mutating func adopt(_ time: UInt64, sent: Instant, received: Instant) {
         let error = sent.nanoseconds(to: received) / 2_000_000
         guard time > 0, (0...Self.errorLimit).contains(error) else { return }
-        vouchedDistance = Self.distance(of: time, at: received) + error
+        let adopted: Int64 = Self.distance(of: time, at: received) + error
+        // Otherwise the errors of the readings would add up, for as long as the clocks disagree.
+        if let vouchedDistance, abs(adopted - vouchedDistance) <= Self.errorLimit { return }
+        vouchedDistance = adopted
         update()
     }
 

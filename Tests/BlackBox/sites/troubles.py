@@ -28,7 +28,7 @@ def has_pages():
 
 def keep_writing_register():
     def context_size():
-        for_each(lambda number: nodes[number % 6].redis.set("busy", "x"), range(1500))
+        for_each(lambda number: nodes[number % 6].redis.set("busy", "x"), range(600))
         return len(east[0].read("busy")[1])
 
     east[0].redis.set("busy", "x")

@@ -115,7 +115,7 @@ extension HintDelivery {
         case (.loading, .stored(_, .loaded(let entries, let byteCount))):
             throttle.charge(byteCount, at: now)
             deliver(entries, to: index, view, at: now, into: &effects)
-        case (.sending(_, _, let batch?), .answered(_, .inspected(.missing(let indices)), _))
+        case (.sending(_, _, let batch?), .answered(_, .wanted(let indices), _))
         where indices.allSatisfy(batch.indices.contains):
             send(indices.map { batch[$0] }, to: index, view, at: now, into: &effects)
         case (.sending(_, _, nil), .answered(_, .delivered, _)):
@@ -165,7 +165,9 @@ extension HintDelivery {
         }
         recipients[index].phase = .sending(
             ticket, deadline: now.advanced(by: configuration.requestTimeout), offered: batch)
-        effects.emit(.send(.inspect(.missing(hashes), epoch: view.epoch), to: recipients[index].id, ticket))
+        let offer: OfferRequest = OfferRequest(
+            partition: view.tokenSpace.partition(of: hashes[0].token), entries: hashes, epoch: view.epoch)
+        effects.emit(.send(.offer(offer), to: recipients[index].id, ticket))
     }
 
     /// Sends the copies that the recipient needs for the hints in flight. Without any, deletes these hints.
@@ -198,6 +200,9 @@ extension HintDelivery {
         guard recipients[index].listing.isEmpty else { return }
         if recipients[index].endListing() {
             backOff(index, at: now)
+        } else if !recipients[index].isActive {
+            // Those that have waited come before its next pass.
+            recipients[index].readyAt = now
         }
     }
 

@@ -104,7 +104,7 @@ public struct OfferRequest: Hashable, Sendable {
         }
     }
 
-    /// The partition.
+    /// The partition. An offer of hinted copies names that of its first entry, and can have entries of later ones.
     public var partition: PartitionID
     /// The entries, at most ``HandoffLimits/offerEntries``.
     public var entries: [Entry]

@@ -19,8 +19,8 @@ package struct Submission: Sendable {
     let latest: Instant
     let deadline: Instant
     let origin: Origin
-    /// The node whose site has to take part (``ReceivedPut/origin(in:)``).
-    var siteOf: NodeID?
+    /// The zone whose local quorum has to take part (``ReceivedPut/origin(in:)``).
+    var site: String?
 
     /// Returns the shard that proposes for the key.
     package func shard(of count: Int) -> Int { Int(token % UInt64(count)) }

@@ -28,9 +28,11 @@ struct AtomicRequests {
         let put: ReceivedPut = assignment.put
         if let failure = context.view.refusal(of: operation) { return context.fail(put, with: failure) }
         guard let slot = submitted.insert(assignment) else { return context.fail(put, with: context.busy) }
+        let ring: HashRing = context.view.ring
+        let site: String? = put.origin(in: context).flatMap(ring.index).map { ring.members[Int($0)].effectiveZone }
         let submission: Submission = Submission(
             key: put.key, token: put.token.value, operation: operation, latest: put.latest, deadline: put.deadline,
-            origin: Submission.Origin(shard: context.configuration.index, slot: slot), siteOf: put.origin(in: context))
+            origin: Submission.Origin(shard: context.configuration.index, slot: slot), site: site)
         context.emit(.atomic(.submit(submission)))
     }
 

@@ -28,6 +28,8 @@ final class KeyProposer {
     var leadEnd = Instant.zero
     /// The earliest deadline of an operation, or an earlier time.
     private(set) var deadline = Instant.distantFuture
+    /// The ``Submission/site`` of all operations of the batch, so that the trouble of one site fails only its own.
+    private(set) var site: String?
     /// The batch. An operation that has its response is `nil`, so that the others keep their indices.
     private var batch: [Submission?] = []
     private var waiting: [Submission] = []
@@ -41,13 +43,6 @@ final class KeyProposer {
     var hasBatch: Bool { batch.contains { $0 != nil } }
 
     var hasPrograms: Bool { batch.contains { $0?.operation.isProgram == true } }
-
-    /// The nodes whose sites have to take part in the rounds of the batch.
-    var sitesOf: [NodeID] {
-        batch.reduce(into: []) { nodes, submission in
-            if let node = submission?.siteOf, !nodes.contains(node) { nodes.append(node) }
-        }
-    }
 
     /// Returns the batch as it runs. Operations that cannot take effect after `start` are too late.
     func entries(after start: Instant? = nil) -> [Proposal.Entry] {
@@ -66,10 +61,18 @@ final class KeyProposer {
         deadline = min(deadline, submission.deadline)
     }
 
-    /// Makes the waiting operations the batch. Returns `false` if there are none.
+    /// Makes those that wait with the site of the first one the batch. Returns `false` if there are none.
     func beginBatch() -> Bool {
-        batch = waiting.prefix(Self.batchLimit).map { $0 }
-        waiting.removeFirst(batch.count)
+        (site, batch) = (waiting.first?.site, [])
+        var rest: [Submission] = []
+        for submission in waiting {
+            if submission.site == site, batch.count < Self.batchLimit {
+                batch.append(submission)
+            } else {
+                rest.append(submission)
+            }
+        }
+        waiting = rest
         (coordination, failures, full) = (AtomicCoordination(), 0, [])
         runner.beginBatch()
         return !batch.isEmpty
@@ -96,14 +99,9 @@ final class KeyProposer {
 
     /// Ends the batch. An operation that cannot have been applied runs with the next one if `failure` returns `nil`.
     func fail(into effects: inout [AtomicEffect], _ failure: (KeyFailure.Outcome) -> KeyFailure?) {
-        failEach(into: &effects) { _, outcome in failure(outcome) }
-    }
-
-    /// Ends the batch in the same way, with a failure for each operation.
-    func failEach(into effects: inout [AtomicEffect], _ failure: (Submission, KeyFailure.Outcome) -> KeyFailure?) {
         var again: [Submission] = []
         for case (let index, let submission?) in batch.enumerated() {
-            if let failure = failure(submission, outcome(of: submission, at: index)) {
+            if let failure = failure(outcome(of: submission, at: index)) {
                 effects.append(.respond(.failed(failure), to: submission.origin))
             } else {
                 again.append(submission)

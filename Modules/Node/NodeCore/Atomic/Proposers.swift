@@ -337,20 +337,18 @@ struct Proposers {
     ) {
         endRound(of: proposer)
         let plan = ReplicaPlan(view: context.view, token: proposer.token, down: context.down)
-        let whole: Round = Round(map: plan.map, own: plan.ownPosition)
-        var round: Round = whole
-        round.sites = proposer.sitesOf.map { Round(map: plan.map(ofSiteOf: $0), own: nil) }
+        var round: Round = Round(map: plan.map, own: plan.ownPosition)
+        if let site = proposer.site { round.sites = [Round(map: plan.map(ofZone: site), own: nil)] }
         // A node that has left may be stopped at any time, and takes its copies with it.
         guard round.isPossible, context.view.ownIndex != nil, let roundSlot = rounds.insert(slot) else {
-            let busy: KeyFailure? = round.isPossible ? busy : nil
-            proposer.failEach(into: &context.effects) { submission, outcome in
-                let site: Round? = submission.siteOf.map { Round(map: plan.map(ofSiteOf: $0), own: nil) }
-                let short: Round = whole.isPossible ? site ?? whole : whole
-                // If only another site lacks its quorum, the operation runs with the next batch.
-                guard outcome != .notApplied || !short.isPossible else { return busy }
-                return .unavailable(
-                    required: short.requiredCount, available: short.outstanding.count,
-                    missing: plan.members(at: short.map.replicas - short.outstanding), outcome: outcome)
+            let short: Round = round.sites.first { !$0.isPossible } ?? round
+            let missing = plan.members(at: short.map.replicas - short.outstanding)
+            let busy = round.isPossible ? busy : nil
+            proposer.fail(into: &context.effects) { outcome in
+                (outcome == .notApplied ? busy : nil)
+                    ?? .unavailable(
+                        required: short.requiredCount, available: short.outstanding.count, missing: missing,
+                        outcome: outcome)
             }
             return beginBatch(proposer, slot, &context)
         }

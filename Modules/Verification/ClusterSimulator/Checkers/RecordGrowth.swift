@@ -19,10 +19,13 @@ struct RecordGrowth {
         self.cluster = cluster
     }
 
-    func check() throws(Violation) {
+    /// Returns whether the cluster has taken the atomic write and all plain ones. A damaged one may not.
+    @discardableResult
+    func check() throws(Violation) -> Bool {
         let set: AtomicOperation = AtomicOperation(.set(Self.value, contentType: "", .never))
-        guard let first = cluster.world.running.first else { return }
-        _ = cluster.ask(.atomic(AtomicCommand(set, on: Self.keys[1])), of: first)
+        guard let first = cluster.world.running.first,
+            case .written = cluster.ask(.atomic(AtomicCommand(set, on: Self.keys[1])), of: first)
+        else { return false }
         delayFirstOwners()
         let before: [Int] = write(rounds: 4)
         for (key, (before, after)) in zip(Self.keys, zip(before, write(rounds: 24)))
@@ -31,6 +34,7 @@ struct RecordGrowth {
             throw Violation(
                 .recordsStaySmall, "the context of \(String(buffer: key)) has grown from \(before) to \(after) entries")
         }
+        return cluster.responses.values.count { if case .written = $0 { true } else { false } } == 28 * 4
     }
 
     /// Lets the writes of other sites reach each site's first owner last, so that its first reads bring news.

@@ -45,7 +45,10 @@ struct SiteTroubleScript {
             case .fullSite: try script.fillSite()
             case .slowClocks: try script.slowClocks()
             case .earlyClocks: try script.startEarly()
-            case .busyRegister: try RecordGrowth(in: sites.cluster).check()
+            case .busyRegister:
+                guard try RecordGrowth(in: sites.cluster).check() else {
+                    throw Violation(.healthyCallsSucceed, "a write of a busy key fails")
+                }
             case .atomicAfterLocal: try script.incrementLocalWrites()
             case .backlog: try script.catchUp()
             }
@@ -91,8 +94,12 @@ struct SiteTroubleScript {
         cluster.run(for: 30_000)
         let put: PutRequest = PutRequest(
             key: Self.keys[0], content: .value(Self.keys[0], contentType: ""), expiry: .after(milliseconds: 60_000))
-        guard case .written = cluster.ask(.put(put), of: sites.hosts(at: 1)[0].index) else {
-            throw Violation(.sitesOutlastCuts, "a site that has started in a cut takes no value that expires")
+        var get: GetRequest = GetRequest(key: put.key)
+        get.isStrictForRegisters = true
+        guard case .written = cluster.ask(.put(put), of: sites.hosts(at: 1)[0].index),
+            case .found = cluster.ask(.get(get), of: sites.hosts(at: 1)[1].index)
+        else {
+            throw Violation(.sitesOutlastCuts, "a site that has started in a cut serves no value that expires")
         }
         sites.heal()
         cluster.run(for: 60_000)

@@ -105,8 +105,8 @@ struct ForwardWork {
     /// The coordinator, for a failure.
     var missing: [MissingMember] { plan.members(at: PositionSet(current)) }
 
-    /// Whether a fallback or another site may coordinate the write. These do not have the copies of the owners that have
-    /// rejected the write, so they could not check a precondition. And most owners could answer a read without it.
+    /// Whether a fallback or another site may coordinate the write. These do not have the copies of the owners that
+    /// have rejected the write, so they could not check a precondition. And most owners could answer a read without it.
     var allowsFallback: Bool {
         put.options.sloppy && (refusal == nil || !put.request.dependsOnValue)
             && (2 * (disks & plan.map.owners).count <= plan.map.owners.count

@@ -170,8 +170,8 @@ extension KeyFailure {
                 .tooLarge(limit: limit)
             case .overLimit(.contextTooLarge(let limit)):
                 .invalid(
-                    "the context of the key would exceed \(limit) entries: write without a context, or delete the key "
-                        + "and wait until it is reaped")
+                    "the context of the key would exceed \(limit) entries: if the write has a context, leave it out; "
+                        + "otherwise delete the key, and wait until it is reaped")
             case .busy, .tooLate, .otherGeneration, .suspended, .reapedLately, .needsMajority:
                 .busy(retryAfterMilliseconds: retryAfter)
             case .storage(let failure) where failure.isLackOfRoom && ClosedKeys.contains(key):

@@ -44,9 +44,9 @@ struct ReplicaPlan {
     /// The owners and holders of all sites.
     var wholeMap: ReplicaMap { ReplicaMap(of: replicas, without: [], reachable: map.reachable) }
 
-    /// Returns the owners and holders that count for the local quorums of a node.
-    func map(ofSiteOf node: NodeID) -> ReplicaMap {
-        let site: Site = node == view.own ? view.site : Site(of: node, in: view.ring)
+    /// Returns the owners and holders that count for the local quorums of a zone.
+    func map(ofZone zone: String) -> ReplicaMap {
+        let site: Site = Site(zone: zone, in: view.ring)
         return ReplicaMap(
             of: replicas, without: PositionSet(bits: site.outsiders(among: replicas)), reachable: map.reachable)
     }
