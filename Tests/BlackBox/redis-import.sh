@@ -25,6 +25,14 @@ refused 1 'is cut: at offset 5000' "$toystore" import cut.rdb
 LC_ALL=C sed s/visitors/visitorz/ dump.rdb >damaged.rdb
 refused 1 'is damaged: at offset [0-9]+, the checksum' "$toystore" import damaged.rdb
 refused 1 'more data follows' "$toystore" import - < <(cat dump.rdb dump.rdb)
+# KeyDB saves the expiry of each member after its key.
+expiry='\xfa\x13keydb-subexpire-key\x01%s\xfa\x14keydb-subexpire-when\x0d4102444800000'
+# shellcheck disable=SC2059
+printf "REDIS0009\xfe\x03\x04\x04user\x02\x01x\x011\x01y\x012$expiry$expiry\x00\x01k\x01v\xff\0\0\0\0\0\0\0\0" x y >keydb.rdb
+refused 1 'expiry of fields in “user” of database 3' "$toystore" import keydb.rdb
+grep -q '^imported 2 keys; 1 left out$' out || fail "the expiry is not counted once" out
+refused 1 '^imported 2 keys; 1 left out$' "$toystore" import keydb.rdb --atomic-port
+for target in "$shared" "$atomic"; do prints OK resp "$target" FLUSHALL; done
 mkdir logged
 start_redis logged --dir logged --appendonly yes --repl-diskless-sync no
 prints OK resp "$port" 'SET late 1'

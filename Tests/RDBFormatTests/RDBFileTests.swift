@@ -26,6 +26,7 @@ private func records(in all: ByteBuffer) throws -> [String] {
         case .functions(let title): lines.append(title.numeral)
         case .moduleData(let name): lines.append(name)
         case .oversizedKey: lines.append("oversized")
+        case .memberExpiries(let name, let database): lines.append("members of \(database) \(name.numeral)")
         }
     }
     return lines + ["then \(file.streamDatabase)"]
@@ -150,6 +151,16 @@ private func records(in all: ByteBuffer) throws -> [String] {
             try records(in: ByteBuffer(bytes: Array(header.utf8) + [243]))
         }
         #expect(failure?.kind == kind)
+    }
+
+    @Test func `the expiries that KeyDB saves after a key are noted once`() throws {
+        let expiry = "\u{13}keydb-subexpire-key\u{1}a", time = "\u{14}keydb-subexpire-when\u{1}9"
+        let properties = [expiry, time, expiry, time].flatMap { [0xFA] + $0.utf8 }
+        var file = text("REDIS0009")
+        file.writeImmutableBuffer(bytes("fe03 02 0173 01 0161"))
+        file.writeBytes(properties)
+        file.writeImmutableBuffer(bytes("00 016b 0176 ff 0000000000000000"))
+        #expect(try records(in: file) == ["3 s 0 ", "members of 3 s", "3 k 0 ", "then 0"])
     }
 
     @Test func `each cut names its offset, and each changed byte is found`() {

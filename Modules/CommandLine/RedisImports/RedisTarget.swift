@@ -42,6 +42,10 @@ final class SnapshotKeys {
                     current = key
                     count += 1
                 }
+            case .memberExpiries(let name, let database):
+                if choice.wants(database), choice.obstacle(to: database) == nil {
+                    report.omitFieldExpiry(of: name, in: database)
+                }
             case .oversizedKey: report.omit(.key, ByteBuffer(), because: "its name is too long to be read")
             case .functions(let title): report.omit(.functions, title, because: "Toystore has only EVAL")
             case .moduleData(let name):

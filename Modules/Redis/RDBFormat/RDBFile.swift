@@ -23,6 +23,8 @@ package final class RDBFile {
         case moduleData(String)
         /// A key whose name is too large to be read.
         case oversizedKey
+        /// Members of the preceding key have expiries of their own, which KeyDB saves after that key.
+        case memberExpiries(of: ByteBuffer, database: Int)
     }
 
     enum Opcode: UInt8 {
@@ -41,6 +43,8 @@ package final class RDBFile {
     private let version: Int
     private var database: Int = 0
     private var current: RDBValue?
+    /// The name of the last key, until the expiries of its members are reported.
+    private var lastName: ByteBuffer?
 
     package init(_ input: RDBInput) throws {
         let header: String = try input.bytes(9).numeral
@@ -74,6 +78,9 @@ package final class RDBFile {
                     streamDatabase = max(number, 0)
                 }
                 if name == ByteBuffer(string: "aof-base") { isAppendOnlyBase = value?.numeral == "1" }
+                if name == ByteBuffer(string: "keydb-subexpire-key"), let key = lastName.take() {
+                    return .memberExpiries(of: key, database: database)
+                }
             case .end:
                 // A server with `rdbchecksum no` writes 0.
                 let accepted: [UInt64] = [input.checksum, 0]
@@ -85,7 +92,7 @@ package final class RDBFile {
             case nil, .slotImport:
                 let form: (RDBKind, ValueLayout) = try RDBValue.form(type, version: version, in: input)
                 let (name, value): (ByteBuffer?, RDBValue) = try (input.string(), RDBValue(form, from: input))
-                current = value
+                (current, lastName) = (value, name)
                 guard let name else { return .oversizedKey }
                 return .key(RDBKey(database: database, name: name, expiry: expiry, value: value))
             }
