@@ -66,8 +66,8 @@ extension FuzzTarget {
             if head.method == .OPTIONS { _ = try Reply(optionsFor: head) }
             switch try ParsedRequest(head, limits: httpLimits) {
             case .get(let get, let presentation):
-                _ = presentation.ifMatch?.match(object, key: get.key)
-                _ = presentation.ifNoneMatch?.match(object, key: get.key)
+                _ = presentation.ifMatch?.match(object, key: get.key, values: (1, 1))
+                _ = presentation.ifNoneMatch?.match(object, key: get.key, values: (1, 1))
                 checkForwarding(of: .get(get))
             case .put(let write, _): checkForwarding(of: .put(write.put))
             default: break

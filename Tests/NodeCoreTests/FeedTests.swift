@@ -246,6 +246,14 @@ extension [KeyState] {
         guard case .key(_?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }
     }
 
+    @Test(arguments: [1, 2]) func `a wait ends at once if its client has more values than are left`(count: Int) throws {
+        try put("k")
+        let seen = try #require(try cluster.get("k", of: 0).context)
+        let get = GetRequest(key: ByteBuffer(string: "k"))
+        let wait = KeyWait(get, until: .changed(since: [seen]), for: .seconds(60), valueCount: count)
+        #expect((answer(to: begin(.key(wait), at: 1)) != nil) == (count == 2))
+    }
+
     /// Returns the context of the key `k`, with a later write that no member has, as after a restore.
     private func contextAhead() throws -> CausalContext {
         try put("k", "good")

@@ -111,7 +111,13 @@ struct ValueTests {
             let tag = ["If-None-Match": try #require(both["ETag"])]
             #expect(try await server.ask("GET", "/v1/kv/a", tag).status == 304)
             server.node.withState { $0.wall += 1000 }
-            #expect(try await server.ask("GET", "/v1/kv/a", tag).text == "stays")
+            let one = try await server.ask("GET", "/v1/kv/a", tag)
+            let later = try #require(one["ETag"])
+            #expect(one.text == "stays" && later != both["ETag"])
+            #expect(try await server.ask("GET", "/v1/kv/a", ["If-None-Match": later]).status == 304)
+            #expect(try await server.ask("GET", "/v1/kv/a", ["If-Match": try #require(both["ETag"])]).status == 412)
+            let put = try await server.ask("PUT", "/v1/kv/a?atomic=false", ["If-Match": later], body: "next")
+            #expect(put.status == 204)
         }
     }
 

@@ -32,6 +32,15 @@ struct WaitTests {
         }
     }
 
+    @Test func `a tag tells the wait how many values its client has`() throws {
+        let connection = try EmbeddedConnection()
+        try connection.get("/v1/kv/k?wait=30", ["If-None-Match": "\"\(Self.state.token).2\""])
+        let wait = KeyWait(
+            GetRequest(key: Self.state.key), until: .changed(since: [Self.state.object.context]), for: .seconds(30),
+            valueCount: 2)
+        #expect(connection.node.queries.last == .key(wait))
+    }
+
     @Test func `a change is answered like a read, without the condition, and by the node's time`() throws {
         let connection = try EmbeddedConnection()
         try connection.get("/v1/kv/k?wait=0s", ["If-None-Match": Self.tag])

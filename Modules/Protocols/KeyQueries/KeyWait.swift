@@ -16,8 +16,14 @@ package struct KeyWait: Equatable, Sendable {
     package var wait: Duration
     /// Whether the key has a value only if its last write is one.
     package var isOfLastWrite: Bool
+    /// The number of values that the client has, or that the last check has found. Fewer show that one has expired.
+    package var valueCount: Int?
 
-    package init(_ get: GetRequest, until condition: Condition, for wait: Duration, ofLastWrite: Bool = false) {
+    package init(
+        _ get: GetRequest, until condition: Condition, for wait: Duration, ofLastWrite: Bool = false,
+        valueCount: Int? = nil
+    ) {
         (self.get, self.condition, self.wait, isOfLastWrite) = (get, condition, wait, ofLastWrite)
+        self.valueCount = valueCount
     }
 }

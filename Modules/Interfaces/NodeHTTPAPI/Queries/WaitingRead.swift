@@ -16,19 +16,21 @@ struct WaitingRead {
     init(_ get: GetRequest, as presentation: Presentation, for time: Duration) {
         self.presentation = presentation
         var condition: KeyWait.Condition = .hasValue
+        var valueCount: Int?
         switch self.presentation.ifNoneMatch.take() {
         case .any:
             condition = .hasNoValue
         case .list(let tags):
-            let valid: [(text: String, context: CausalContext)] = tags.compactMap { tag in
-                (try? ContextToken(text: tag.text, key: get.key)).map { (tag.text, $0.context) }
+            let valid: [(text: String, context: CausalContext, valueCount: Int?)] = tags.compactMap { tag in
+                tag.reading(of: get.key).map { (tag.text, $0.context, $0.valueCount) }
             }
             if !valid.isEmpty { condition = .changed(since: valid.map(\.context)) }
-            if valid.count == 1 { tag = valid[0].text }
+            if valid.count == 1 { (tag, valueCount) = (valid[0].text, valid[0].valueCount) }
         case nil:
             break
         }
-        wait = KeyWait(get, until: condition, for: time, ofLastWrite: presentation.resolution == .latest)
+        wait = KeyWait(
+            get, until: condition, for: time, ofLastWrite: presentation.resolution == .latest, valueCount: valueCount)
     }
 
     /// Returns the response, given the read that has met the condition, or `nil` if the time is over.

@@ -37,22 +37,21 @@ extension Reply {
         let live = presentation.resolution.values(of: object, at: wall)
             .sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
         let token = ContextToken(reading: object, key: key).text
-        // Values disappear only by expiring. As long as none has, the context identifies what there is to read.
-        let isIdentified =
-            presentation.resolution == .latest
-            || object.siblings.allSatisfy { $0.content == .tombstone || $0.isLive(at: wall) }
+        let written: Int = presentation.resolution == .latest ? 1 : object.siblings.count { $0.content != .tombstone }
+        let values: (left: Int, written: Int) = (live.count, written)
         if live.isEmpty {
             // Conditions do not apply to what would fail anyway (RFC 9110, section 13.2.1).
             self = .noValue
-        } else if presentation.ifMatch?.match(object, key: key) == false {
+        } else if presentation.ifMatch?.match(object, key: key, values: values) == false {
             self.init(Problem.hasChanged)
         } else {
-            if isIdentified, presentation.ifNoneMatch?.match(object, key: key) == true {
+            if presentation.ifNoneMatch?.match(object, key: key, values: values) == true {
                 self.init(.notModified)
             } else {
                 self.init(live, prefersJSON: presentation.prefersJSON)
             }
-            fields[.eTag] = "\"\(token)\""
+            let isCounted: Bool = written > 1 && object.siblings.contains { $0.expiry != 0 }
+            fields[.eTag] = isCounted ? "\"\(token).\(live.count)\"" : "\"\(token)\""
             // A cache may keep a value if it asks before each use, but not siblings, whose two forms share a tag.
             if live.count == 1 {
                 fields[.cacheControl] = "no-cache"

@@ -6,6 +6,8 @@ import StateMachines
 /// The ETag of a key is its context token in quotes, that is, everything that the reader saw. A write can therefore be
 /// checked against it by causality (``Precondition/unchanged(since:)``), without storing hashes.
 ///
+/// An expiry is not a write. So if one of several values can expire, a dot and the number of live ones follow.
+///
 /// A proxy that compresses a response makes its tag weak. That tag still names the same writes, so it matches like the
 /// strong one, although RFC 9110 excludes weak tags from `If-Match`.
 enum EntityTags: Equatable {
@@ -17,6 +19,15 @@ enum EntityTags: Equatable {
     struct Tag: Equatable {
         var text: String
         var isWeak = false
+
+        /// Returns what its reader has seen; `nil` if it is not a tag of the key.
+        func reading(of key: ByteBuffer) -> (context: CausalContext, valueCount: Int?)? {
+            let parts: [Substring] = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+            let count: Int? = parts.count == 2 ? Int(parts[1]) : nil
+            guard parts.count == 1 || count != nil, let token = try? ContextToken(text: String(parts[0]), key: key)
+            else { return nil }
+            return (token.context, count)
+        }
     }
 
     /// Parses the value of a field; `nil` if it is malformed.
@@ -47,11 +58,15 @@ enum EntityTags: Equatable {
     /// Returns whether an object has not changed since one of the tags.
     ///
     /// The tag of a write lacks the writes that it has replaced unseen, so contexts are compared, not texts.
-    func match(_ object: Object, key: ByteBuffer) -> Bool {
+    ///
+    /// - Parameter values: How many values the reader gets, and how many it would get if none had expired.
+    func match(_ object: Object, key: ByteBuffer, values: (left: Int, written: Int)) -> Bool {
         guard case .list(let tags) = self else { return true }
         return tags.contains { tag in
-            guard let token = try? ContextToken(text: tag.text, key: key) else { return false }
-            return Precondition.unchanged(since: token.context).holds(for: object, at: 0)
+            guard let seen = tag.reading(of: key), seen.valueCount ?? values.written == values.left else {
+                return false
+            }
+            return Precondition.unchanged(since: seen.context).holds(for: object, at: 0)
         }
     }
 }
@@ -87,11 +102,9 @@ struct WriteConditions {
             let checked = tags.allSatisfy(\.isWeak) ? tags : tags.filter { !$0.isWeak }
             guard checked.count <= 1 else { throw .invalid("If-Match", "only one ETag can be checked") }
             // A tag that is not a context token, or is one of another key, cannot match.
-            guard let text = checked.first?.text, let token = try? ContextToken(text: text, key: key) else {
-                throw .foreignTag
-            }
-            precondition = .unchanged(since: token.context)
-            seen = token.context
+            guard let context = checked.first?.reading(of: key)?.context else { throw .foreignTag }
+            precondition = .unchanged(since: context)
+            seen = context
         }
     }
 }

@@ -13,8 +13,7 @@ import StateMachines
 final class Consumer {
     enum Interest {
         case feed(ChangesRequest)
-        /// With the number of values that the key had at the last check.
-        case key(KeyWait, valueCount: Int?)
+        case key(KeyWait)
     }
 
     enum Phase {
@@ -49,7 +48,7 @@ final class Consumer {
     var subject: Watchlist.Subject {
         switch interest {
         case .feed(let request): Watchlist.Subject(bytes: request.prefix, isPrefix: !request.isExact)
-        case .key(let wait, _): Watchlist.Subject(bytes: wait.get.key, isPrefix: false)
+        case .key(let wait): Watchlist.Subject(bytes: wait.get.key, isPrefix: false)
         }
     }
 
@@ -85,8 +84,8 @@ extension KeyWait {
         isOfLastWrite ? object.latest(at: time).map { [$0] } ?? [] : object.liveSiblings(at: time)
     }
 
-    /// Returns whether a key meets the condition at such a time, if it had this many values at the last check.
-    func isMet(by object: Object, at time: UInt64, valueCount: Int?) -> Bool {
+    /// Returns whether a key meets the condition at such a time.
+    func isMet(by object: Object, at time: UInt64) -> Bool {
         let count: Int = values(of: object, at: time).count
         switch condition {
         case .hasValue: return count > 0
@@ -95,7 +94,7 @@ extension KeyWait {
             let hasExpired: Bool = count == 0 && !values(of: object, at: 0).isEmpty
             // A read that is older than a context has no new write, so a stale replica does not take the client back.
             let isNew: Bool = contexts.allSatisfy { seen in object.siblings.contains { !seen.contains($0.dot) } }
-            return isNew || object.isEmpty || hasExpired || count < valueCount ?? 0
+            return isNew || object.isEmpty || hasExpired || count < valueCount ?? 0 && !isAhead(of: object)
         }
     }
 

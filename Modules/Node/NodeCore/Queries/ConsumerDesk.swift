@@ -117,8 +117,8 @@ final class ConsumerDesk {
         case (.checking(let check?), _):
             check.receive(response, toRead: index)
             advance(check, of: slot, consumer)
-        case (_, .key(let wait, let valueCount)):
-            judge(response, to: wait, valueCount: valueCount, of: slot, consumer)
+        case (_, .key(let wait)):
+            judge(response, to: wait, of: slot, consumer)
         case (_, .feed):
             break
         }
@@ -161,7 +161,7 @@ final class ConsumerDesk {
         checkingCount += 1
         consumer.checkCount += 1
         switch consumer.interest {
-        case .key(let wait, _):
+        case .key(let wait):
             consumer.phase = .checking(nil)
             get(wait.get, index: 0, for: slot, consumer)
         case .feed(let request):
@@ -211,9 +211,7 @@ final class ConsumerDesk {
         }
     }
 
-    private func judge(
-        _ response: KeyResponse, to wait: KeyWait, valueCount: Int?, of slot: SlotID, _ consumer: Consumer
-    ) {
+    private func judge(_ response: KeyResponse, to wait: KeyWait, of slot: SlotID, _ consumer: Consumer) {
         let isOfAllOwners: Bool = exchange(&consumer.asksAllOwners, with: false)
         if case .failed(let failure) = response {
             guard isOfAllOwners else { return reply(.failed(failure), to: slot) }
@@ -222,7 +220,7 @@ final class ConsumerDesk {
         let object: Object = if case .found(let object) = response { object } else { Object() }
         let time: UInt64 = clock.time
         let isAhead: Bool = wait.isAhead(of: object)
-        if wait.isMet(by: object, at: time, valueCount: valueCount) || isAhead && isOfAllOwners {
+        if wait.isMet(by: object, at: time) || isAhead && isOfAllOwners {
             return reply(.key(response, time: time), to: slot)
         }
         guard !isAhead else {
@@ -230,7 +228,9 @@ final class ConsumerDesk {
             return get(wait.readOfAllOwners, index: 0, for: slot, consumer)
         }
         let values: [Sibling] = wait.values(of: object, at: time)
-        consumer.interest = .key(wait, valueCount: values.count)
+        var next: KeyWait = wait
+        next.valueCount = values.count
+        consumer.interest = .key(next)
         // No record is written when a value expires.
         let expiry: UInt64? = values.map(\.expiry).filter { $0 != 0 }.min()
         keepWaiting(slot, consumer, sleep: expiry.map { .milliseconds(min($0 - time, 1 << 30)) })

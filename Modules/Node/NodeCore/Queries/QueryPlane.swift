@@ -124,7 +124,7 @@ package final class QueryPlane {
                 .feed(request), waiting: request.isRepeated ? min(request.wait, history / 4) : request.wait,
                 client: client)
         case .key(let wait):
-            consumers.add(.key(wait, valueCount: nil), waiting: wait.wait, client: client)
+            consumers.add(.key(wait), waiting: wait.wait, client: client)
         }
     }
 
