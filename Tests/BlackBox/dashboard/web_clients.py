@@ -89,6 +89,26 @@ def a_wrong_clock_does_not_change_an_expiry(browser):
     assert not complaints, complaints
 
 
+def an_edit_is_atomic_only_if_its_key_is(browser):
+    def is_atomic(key):
+        return any("register" in each for each in json.load(urlopen(f"{URL}v1/explain/{key}"))["replicas"])
+
+    page, _ = open_page(browser, URL)
+    for value in (b"one", b"two"):
+        put(b"plain", value, context="none", w="all")
+    look_up(page, "plain")
+    write(page, "Keep only sibling 1")
+    assert len(stored(b"plain")) == 1 and not is_atomic("plain")
+    page.get_by_label("Value", exact=True).fill("three")
+    write(page)
+    assert stored(b"plain")[0][0] == b"three" and not is_atomic("plain")
+    operate("increment", b"counter", increment=1)
+    look_up(page, "counter")
+    with page.expect_response(lambda response: '"put"' in (response.request.post_data or "")) as written:
+        press(page, "Put")
+    assert written.value.json()[0]["atomic"]
+
+
 def what_was_not_edited_is_written_back_byte_for_byte(browser):
     page, _ = open_page(browser, URL)
     for number, (value, media_type) in enumerate([
@@ -211,6 +231,7 @@ with chromium() as chrome:
     for check in (
         the_cache_of_a_browser_returns_nothing_stale,
         a_wrong_clock_does_not_change_an_expiry,
+        an_edit_is_atomic_only_if_its_key_is,
         what_was_not_edited_is_written_back_byte_for_byte,
         an_edit_keeps_the_ends_of_lines,
         a_merge_has_the_type_and_the_last_expiry_of_the_siblings,

@@ -167,6 +167,13 @@ export async function get(key) {
 export const unchangedSince = ({ values, context }) =>
   values.length > 0 ? { ifMatch: `"${context}"` } : { ifNoneMatch: "*" };
 
+/**
+ * Returns what a write has to replace only what `get` has returned. After an atomic write, a key needs a majority for
+ * good, so the write is plain unless the key has had one.
+ */
+export const replacing = (seen) =>
+  ({ ...unchangedSince(seen), context: seen.context ?? "none", atomic: Boolean(seen.isAtomic) });
+
 /** What a put has in place of a condition to replace nothing. */
 export const asSibling = { context: "none" };
 

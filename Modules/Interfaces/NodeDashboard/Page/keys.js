@@ -147,7 +147,7 @@ function write(success, seen, operation) {
   attempt(byId("write-outcome"), async () => {
     // The operator's own write must not look like that of another client.
     if (key === wanted) follower.stop();
-    await operation(key, api.unchangedSince(seen)).catch(async (error) => {
+    await operation(key, api.replacing(seen)).catch(async (error) => {
       if (error.problem?.status !== 412) {
         follow();
         throw error;
@@ -163,10 +163,10 @@ function write(success, seen, operation) {
 async function read(key) {
   const { name } = spelling(place()?.db === "0" ? key : homeOf(key).name);
   // The replicas come first, because the read repairs them. They are most useful if the read fails.
-  const replicas = await describe(key);
+  const { replicas, isAtomic } = await describe(key);
   const result = await api.get(key).catch((error) => ({ values: [], error }));
   const collection = result.values.length > 0 ? collectionIn(result.values[0]) : null;
-  return { name, key, replicas, collection, ...result };
+  return { name, key, replicas, isAtomic, collection, ...result };
 }
 
 /** Shows a read. Without `offer`, the editor only takes its values if it has no edits. */
@@ -197,8 +197,10 @@ function fillEditor(offer) {
 }
 
 async function describe(key) {
-  if (!fitsInPath(key)) return empty("A browser cannot ask for this key; use toystore explain.");
-  return describeReplicas(...(await Promise.all([api.locate(key), api.explain(key)])));
+  if (!fitsInPath(key)) return { replicas: empty("A browser cannot ask for this key; use toystore explain.") };
+  const [location, explanation] = await Promise.all([api.locate(key), api.explain(key)]);
+  const isAtomic = explanation.replicas.some(({ register }) => register?.vote);
+  return { replicas: describeReplicas(location, explanation), isAtomic };
 }
 
 function valueCard({ value, contentType, written, expires }, index, siblings) {
