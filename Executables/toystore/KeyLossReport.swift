@@ -24,6 +24,15 @@ struct KeyLossReport: Encodable {
 
     var hasRecords: Bool { !damaged.isEmpty || !membersLackingUnknownKeys.isEmpty }
 
+    var hasOnlyDamagedKeys: Bool { !damaged.isEmpty && membersLackingUnknownKeys.isEmpty && lostPartitions.isEmpty }
+
+    /// Why the report may lack a loss, if it may.
+    var doubt: String? {
+        guard !unreportedMembers.isEmpty else { return nil }
+        return "\(unreportedMembers.joined(separator: ", ")) did not report. Repeat this as an administrator, once "
+            + "toystore status shows all members up."
+    }
+
     var text: String {
         var lines: [String] = damaged.map {
             "\($0.title) \(givenUp ? "has given up its damaged copies" : "is damaged")"

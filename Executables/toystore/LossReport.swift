@@ -23,6 +23,9 @@ struct LossReport: Encodable {
     private static let blindSpot: String =
         "Recent writes can be lost without a trace. If two owners' disks are gone, or a node has had --accept-loss on, "
         + "tables need toystore repair --accept-loss."
+    private static let untouchedTables: String =
+        "The tables are as they were. If two owners' disks are gone, or a node has had --accept-loss on, they can have "
+        + "lost recent writes without a trace: then run toystore repair --accept-loss once more."
     private static let rebuildWarning: String =
         "All indexes are being built again. Wherever recent writes were lost, transactions may be torn, "
         + "and the creation, change or deletion of a table may be undone."
@@ -35,14 +38,12 @@ struct LossReport: Encodable {
     private(set) var emptiedAtomicDatabases: [Int] = []
     let earlierStates: [EarlierState]
     let rebuilding: Bool
-    /// The tables to which `--accept-loss` gives, or has given, a new stream. Absent if they are not known.
+    /// The tables to which `--accept-loss` can give, or has given, a new stream. Absent if they are not known.
     let newStreams: [String]?
 
     /// Reads all of their pages. With `acceptAll`, each goes back to an earlier state that a member keeps.
     /// Without one, the tables give up what is lost. A database does not, because its values span pages.
     init(_ mode: TableRecovery.Mode, through links: MemberLinks, on console: Console) async throws {
-        // A shard that was only behind shows no gap, so no index can be trusted.
-        let rebuildsIndexes = mode != .survey
         let loss: KeyLoss = try await KeyLoss.examine(through: links, on: console)
         keys = KeyLossReport(loss)
         guard mode != .survey || keys.membersLackingUnknownKeys.isEmpty else {
@@ -58,6 +59,7 @@ struct LossReport: Encodable {
         var damaged: [Int] = []
         var emptied: [Int] = []
         var states: [EarlierState] = []
+        let rebuildsIndexes: Bool
         do {
             for number in AtomicDatabase.numbers {
                 guard try await links.database(number).isDamaged() else { continue }
@@ -66,6 +68,10 @@ struct LossReport: Encodable {
                 if state?.installed != true { damaged.append(number) }
             }
             found = try await recovery.run(mode, withLogs: links.supportsStreams)
+            // A shard that was only behind shows no gap, so no index can be trusted, even if nothing is found. But
+            // damaged plain keys are reason enough for the command, and say nothing about the shards.
+            let isOfKeysOnly: Bool = keys.hasOnlyDamagedKeys && found.isEmpty && damaged.isEmpty && states.isEmpty
+            rebuildsIndexes = mode != .survey && !isOfKeysOnly
             if rebuildsIndexes { try await recovery.rebuildIndexes() }
             // Last, because the tables could no longer tell what they have lost.
             if mode != .survey, !keys.lostPartitions.isEmpty {
@@ -85,7 +91,7 @@ struct LossReport: Encodable {
         damagedAtomicDatabases = damaged.filter { !emptied.contains($0) }
         earlierStates = states
         rebuilding = rebuildsIndexes
-        newStreams = await recovery.tablesWithStreams()
+        newStreams = mode == .survey || rebuildsIndexes ? await recovery.tablesWithStreams() : []
         warnings = found.warnings + (rebuildsIndexes ? Self.effects(newStreams: newStreams) : [])
     }
 
@@ -117,13 +123,14 @@ struct LossReport: Encodable {
             + emptiedAtomicDatabases.map { "atomic database \($0) counts as empty now\n" }
         let lines = gaps.text + (databases + earlierStates.map(\.line)).joined()
         var advice: String = rebuilding ? Self.effects(newStreams: newStreams).joined(separator: "\n") : Self.blindSpot
+        if keys.givenUp, !rebuilding { advice = Self.untouchedTables }
         if !rebuilding, let newStreams, !newStreams.isEmpty {
             advice += " That begins new streams for \(newStreams.joined(separator: ", "))."
         }
         return keys.text + (lines.isEmpty ? "no table and no atomic database lacks a page\n" : lines) + advice + "\n"
     }
 
-    /// The ways out of what is still damaged, if anything is.
+    /// The ways out of what is still damaged or not known, if anything is.
     var problem: String? {
         var ways: [String] = keys.way.map { [$0] } ?? []
         if let first = damagedAtomicDatabases.first {
@@ -143,6 +150,7 @@ struct LossReport: Encodable {
         if gaps.contains(where: { !$0.givenUp && $0.keptBy != nil }) {
             ways.append("That goes back to the earlier states. To give up only the lost pages, add --gaps-only.")
         }
-        return ways.isEmpty ? nil : "data is lost.\n" + ways.joined(separator: "\n")
+        let lines: [String] = (ways.isEmpty ? [] : ["data is lost."] + ways) + (keys.doubt.map { [$0] } ?? [])
+        return lines.isEmpty ? nil : lines.joined(separator: "\n")
     }
 }

@@ -24,9 +24,14 @@ struct Repair: Verb {
     @Flag(help: "Repair again.") var resume = false
     @Flag(help: "Exit with 1 if keys differ or are damaged, or if that is not known.") var check = false
     @Flag(
-        help: "Name the keys, partitions, tables and databases that are damaged or lost. Exit with 1 if there are any.")
+        help:
+            "Name the keys, partitions, tables and databases that are damaged or lost. Exit with 1 if there are any, or if a member does not report."
+    )
     var lost: Bool = false
-    @Flag(help: "Give these up, or go back to the state that a member keeps of them. Rebuild all indexes.")
+    @Flag(
+        help:
+            "Give these up, or go back to the state that a member keeps of them. Unless only plain keys are damaged, rebuild all indexes, and begin new streams."
+    )
     var acceptLoss: Bool = false
     @Flag(help: "With --accept-loss: take nothing back. Tables give up their lost pages, and their earlier states.")
     var gapsOnly: Bool = false

@@ -18,6 +18,10 @@ with_atomic_port=1
 start_cluster 1 0
 succeeds "$toystore" put victim value
 fill 1 20
+succeeds dynamo 1 UpdateTable '{"TableName": "orders",
+    "StreamSpecification": {"StreamEnabled": true, "StreamViewType": "KEYS_ONLY"}}'
+stream() { dynamo 1 DescribeTable '{"TableName": "orders"}' | grep -o '"LatestStreamArn":"[^"]*"'; }
+before=$(stream) || fail "the table has no stream"
 stop_node 1
 overwrite victim 5 l
 restart 1
@@ -28,6 +32,7 @@ refused 1 'an earlier run has left 1 gap' "$toystore" export rest.jsonl --resume
 (($(grep -c '"values"' rest.jsonl) == 20)) || fail "the export lacks intact keys" rest.jsonl
 refused 1 'the key with the token [0-9]+ is damaged' "$toystore" repair --lost
 prints 'has given up its damaged copies' "$toystore" repair --accept-loss
+[[ $(stream) == "$before" ]] || fail "the loss of a plain key has replaced the stream of a table"
 is_whole
 succeeds has_all 1 20 20 20
 echo "a key with a damaged name is listed, left out of an export, and given up"

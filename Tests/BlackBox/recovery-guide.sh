@@ -68,6 +68,7 @@ data >expected
 typed 0 status
 
 lose_disks 3
+refused 1 'not known: the plain keys of n3' "$toystore" repair --lost
 restart 3 --seed "$TOYSTORE_NODE" --replace n3
 says n3 '^ready ' 60
 typed 0 wait
