@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 import StateMachines
@@ -213,6 +214,43 @@ import WireFormat
         try await Task.sleep(for: .milliseconds(200))
         releaser.finish()
         #expect(try await reply == ByteBuffer(string: "milk"))
+        await closed
+        await client.close()
+    }
+
+    @Test func `with a grace, a large reply arrives although its client keeps calling`() async throws {
+        let (beginnings, began) = AsyncStream<Void>.makeStream()
+        let (release, releaser) = AsyncStream<Void>.makeStream()
+        let server = try await RPCServer(port: 0) { request in
+            guard request.readableBytes == 0 else { return ByteBuffer() }
+            began.yield()
+            for await _ in release {}
+            return ByteBuffer(repeating: 1, count: 24 << 20)
+        }
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        defer { group.shutdownGracefully { _ in } }
+        let client = try await RPCClientConnection.connect(
+            to: server.endpoint, with: PeerDialer(as: .ofApplication(as: .client)), on: group.next())
+        // A client that reads slowly leaves the end of the reply in the server's socket.
+        let brake = client.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .microseconds(50)) { _ in
+            usleep(2000)
+        }
+        defer { brake.cancel() }
+        async let reply = client.call(ByteBuffer(), timeout: .seconds(50))
+        await beginnings.first { true }
+        async let closed: Void = server.close(grace: .seconds(3600))
+        await #expect(throws: RPCRefusal.self) {
+            while true { _ = try await client.call(ByteBuffer(string: "x"), timeout: .seconds(50)) }
+        }
+        releaser.finish()
+        // These calls give up at once, so that the server always has unread input.
+        let caller = Task {
+            while !Task.isCancelled { _ = try? await client.call(ByteBuffer(string: "x"), timeout: .milliseconds(1)) }
+        }
+        let byteCount: Int? = try? await reply.readableBytes
+        caller.cancel()
+        await caller.value
+        #expect(byteCount == 24 << 20)
         await closed
         await client.close()
     }

@@ -62,7 +62,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is ChannelShouldQuiesceEvent, connection.isInbound {
-            connection.close()
+            connection.quiesce()
         }
         context.fireUserInboundEventTriggered(event)
     }

@@ -174,10 +174,13 @@ extension RPCConnection {
     }
 
     /// Closes the channel once these last bytes, and all before them, are written, or after the handshake timeout.
-    func closeAfterWriting(_ bytes: ByteBuffer, to context: ChannelHandlerContext, awaitsRemote: Bool = false) {
+    func closeAfterWriting(
+        _ bytes: ByteBuffer, to context: ChannelHandlerContext, awaitsRemote: Bool = false, limitsWriting: Bool = true
+    ) {
         let written = eventLoop.makePromise(of: Void.self)
         written.futureResult.assumeIsolated().whenComplete { _ in
             guard !awaitsRemote else {
+                if !limitsWriting { self.closeAfterTimeout() }
                 self.context?.close(mode: .output, promise: nil)
                 self.context?.read()
                 return
@@ -186,8 +189,12 @@ extension RPCConnection {
             self.timer = nil
             self.context?.close(promise: nil)
         }
-        schedule(after: configuration.handshakeTimeout) { $0.context?.close(promise: nil) }
+        if limitsWriting { closeAfterTimeout() }
         context.writeAndFlush(NIOAny(bytes), promise: written)
+    }
+
+    private func closeAfterTimeout() {
+        schedule(after: configuration.handshakeTimeout) { $0.context?.close(promise: nil) }
     }
 
     func schedule(after delay: Duration, _ act: @escaping (RPCConnection) -> Void) {

@@ -154,7 +154,8 @@ public final class RPCConnection {
 
     /// Closes the connection. With `awaitsRemote`, it discards further input until the remote end has closed too,
     /// because closing a socket with unread input resets it, and the last frames may be lost.
-    package func close(awaitsRemote: Bool) {
+    /// Without `limitsWriting`, the caller has to end a connection whose remote end does not read.
+    package func close(awaitsRemote: Bool, limitsWriting: Bool = true) {
         eventLoop.assertInEventLoop()
         guard phase != .closed else { return }
         let wasOpen = phase == .open
@@ -163,7 +164,15 @@ public final class RPCConnection {
         if wasOpen {
             write(to: context)
         }
-        closeAfterWriting(ByteBuffer(), to: context, awaitsRemote: awaitsRemote)
+        closeAfterWriting(ByteBuffer(), to: context, awaitsRemote: awaitsRemote, limitsWriting: limitsWriting)
+    }
+
+    /// Closes the connection because its listener ends, which waits for that only during its grace.
+    func quiesce() {
+        guard phase == .open, case .acceptor(let acceptor, _, _) = side, acceptor.hello.isOfApplication else {
+            return close()
+        }
+        close(awaitsRemote: true, limitsWriting: false)
     }
 
     /// Returns whether a frame is under way, in either direction, and has advanced since the last call. Other frames

@@ -55,8 +55,8 @@ public final class RPCServer: Sendable {
     /// Closes the port and all connections at once. Handlers are cancelled, and may still run when this returns.
     public func close() async { await listener.closeWithConnections(grace: .zero) }
 
-    /// Closes the port, refuses further calls, and lets those in progress finish. Then it closes the connections, at
-    /// the latest after `grace`.
+    /// Closes the port, refuses further calls, and lets those in progress finish. Then it closes each connection once
+    /// its client has read the replies, and at the latest after `grace`.
     public func close(grace: Duration) async {
         let began: ContinuousClock.Instant = .now
         let grace: Duration = min(grace, .seconds(1 << 31))

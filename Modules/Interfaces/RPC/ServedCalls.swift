@@ -160,7 +160,7 @@ final class ServedCalls: RPCConnectionDelegate {
         let outcome: SendOutcome = connection.send(
             kind: .application, flags: [.reply, .failure], requestID: id, payload: ByteBuffer(string: reason))
         // If even a refusal has no room, the caller does not read. It must not wait for this reply.
-        if outcome == .busy { connection.close() }
+        if outcome == .busy { connection.close(awaitsRemote: true) }
     }
 
     private static func failure(of number: UInt64, _ text: String) -> Reply {
