@@ -17,22 +17,25 @@ struct KeptCommand: Sendable {
     static var now: Duration { .milliseconds(toystore_keeper_now()) }
 
     let arguments: [[UInt8]]
+    /// Whether the processes that it leaves behind go on, unless a deadline has ended it.
+    let leavesRunning: Bool
 
     /// The command inherits the descriptors that are open now, so create it before any connection.
-    init(_ arguments: [[UInt8]]) throws(CommandFailure) {
+    init(_ arguments: [[UInt8]], leavesRunning: Bool = false) throws(CommandFailure) {
         guard toystore_keeper_prepare() else {
             throw CommandFailure(.cannotRun, "cannot follow the processes of a command without /proc. Mount it.")
         }
-        self.arguments = arguments
+        (self.arguments, self.leavesRunning) = (arguments, leavesRunning)
     }
 
-    /// Runs the command until it and its descendants have ended. `meanwhile` is cancelled then.
+    /// Runs the command until it and its descendants have ended. `meanwhile` is cancelled then. `ended` gets the names
+    /// of the processes that it has left behind, if any had to be ended.
     func run(
         setting variable: String, to value: String, until deadlines: LeaseSchedule.Deadlines,
-        meanwhile: @Sendable () async -> Void
+        meanwhile: @Sendable () async -> Void, ended: (Key) -> Void
     ) async -> End {
         let words: [UnsafeMutablePointer<CChar>?] = Self.words(arguments)
-        let error: Int32 = toystore_keeper_start(words, variable, value, Self.converted(deadlines))
+        let error: Int32 = toystore_keeper_start(words, variable, value, Self.converted(deadlines), leavesRunning)
         for word in words { free(word) }
         guard error == 0 else { return .notStarted(failure(error)) }
         async let _ = meanwhile()
@@ -41,6 +44,8 @@ struct KeptCommand: Sendable {
         }
         guard result.error == 0 else { return .notStarted(failure(result.error)) }
         guard !result.is_overdue else { return .overdue }
+        let leftovers: ByteBuffer = withUnsafeBytes(of: result.leftovers) { ByteBuffer(bytes: $0.prefix { $0 != 0 }) }
+        if leftovers.readableBytes > 0 { ended(Key(bytes: leftovers)) }
         return result.signal == 0 ? .exited(result.code) : .signalled(result.signal)
     }
 

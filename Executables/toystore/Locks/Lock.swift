@@ -14,7 +14,7 @@ struct Lock: Verb {
             fence/NAME. Unlike that of flock, --timeout limits each answer of the cluster; --wait limits the wait.
 
             If the lock cannot be renewed, the command and all processes that it has started get SIGTERM, and SIGKILL \
-            before the lock can expire. They are also ended if toystore is killed, or if the command leaves them behind.
+            before the lock can expire. They are also ended if toystore is killed, or a second after the command.
 
             The exit status is that of the command. It is 1 if the lock is held by another, 75 if it was lost, 126 if \
             the command cannot be run, and 127 if it is not found.
@@ -46,13 +46,15 @@ struct Lock: Verb {
             "How long the lock lasts without a renewal: 5s to 1h. (default: 30s)", valueName: "duration"),
         transform: Parse.timeToLive)
     var ttl: Duration?
+    @Flag(help: "Do not end the processes that the command leaves behind, such as a daemon. They lose the lock.")
+    var leaveRunning: Bool = false
 
     @OptionGroup(title: "Cluster") var cluster: ConnectionOptions
 
     func run(on console: Console) async throws(CommandFailure) {
         let schedule: LeaseSchedule = LeaseSchedule(timeToLive: ttl ?? .seconds(30))
         if let mistake: String = mistake(with: schedule) { throw CommandFailure(.usage, mistake) }
-        let kept: KeptCommand = try KeptCommand(console.arguments.suffix(command.count))
+        let kept: KeptCommand = try KeptCommand(console.arguments.suffix(command.count), leavesRunning: leaveRunning)
         var end: KeptCommand.End?
         var holder = ""
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in

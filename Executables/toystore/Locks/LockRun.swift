@@ -25,6 +25,10 @@ struct LockRun: Sendable {
             setting: "TOYSTORE_FENCE", to: String(grant.fence), until: schedule.deadlines(renewedAt: grant.renewed)
         ) {
             await keep(grant, for: command) { reason in trouble.withLockedValue { $0 = reason } }
+        } ended: { processes in
+            console.remark(
+                "toystore: ended what the command had left behind: \(processes.quoted). To let it go on without the "
+                    + "lock, add --leave-running.\n")
         }
         guard case .overdue = end else {
             try await release(grant.lease)

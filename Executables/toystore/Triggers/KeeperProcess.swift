@@ -2,6 +2,7 @@ import CommandSupport
 import Dispatch
 import FoundationEssentials
 import Glibc
+import ProcessOutput
 import StateMachines
 
 /// This program once more, as the parent of one run of a trigger's command. A ``KeptCommand`` takes over the signals
@@ -66,6 +67,9 @@ final class KeeperProcess: Sendable {
         let trigger: String = String(decoding: arguments[0], as: UTF8.self)
         let end: KeptCommand.End = await command.run(setting: "TOYSTORE_TRIGGER", to: trigger, until: nextDeadlines()) {
             DispatchQueue(label: "toystore.deadlines").async { while true { command.move(to: nextDeadlines()) } }
+        } ended: { processes in
+            OutputDescriptor.standardError.write(
+                "toystore: ended what the handler had left behind: \(processes.quoted).\n")
         }
         let (report, number): (Report, Int32) =
             switch end {

@@ -27,6 +27,7 @@ static const int passed_signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, 
 // This process's end of the socket between the caller and the keeper.
 static int channel = -1;
 static pid_t keeper;
+static bool leaves_leftovers;
 
 int64_t toystore_keeper_now(void) {
     struct timespec now;
@@ -141,8 +142,11 @@ static toystore_keeper_result supervise(pid_t command, pid_t witness, int signal
             result.code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
             shorten(&deadlines, now + leftover_time, now + leftover_time + deadlines.kill - deadlines.terminate);
         }
-        if (child < 0) return result;
+        if (child < 0 || (leaves_leftovers && !is_running && !result.is_overdue)) return result;
 
+        if (!is_running && now >= deadlines.terminate && !has_terminated) {
+            toystore_name_descendants(result.leftovers, sizeof result.leftovers);
+        }
         if (now >= deadlines.kill) {
             toystore_signal_descendants(SIGKILL);
         } else if (now >= deadlines.terminate && !has_terminated) {
@@ -193,7 +197,8 @@ static void pass_on(int number) {
 }
 
 int toystore_keeper_start(char *const *arguments, const char *variable, const char *value,
-                          toystore_keeper_deadlines deadlines) {
+                          toystore_keeper_deadlines deadlines, bool leaves_running) {
+    leaves_leftovers = leaves_running;
     int ends[2];
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0) return errno;
     channel = ends[0];

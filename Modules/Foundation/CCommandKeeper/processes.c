@@ -26,26 +26,49 @@ static void for_each_number(const char *folder, void (*visit)(int number, int ar
     free(entries);
 }
 
-// Returns 0 if the process is gone.
-static pid_t parent_of(pid_t process) {
+// Returns 0 if the process is gone. Otherwise it sets `name`, unless that is null.
+static pid_t parent_of(pid_t process, char name[16]) {
     char path[32], line[256] = {0};
     snprintf(path, sizeof path, "/proc/%d/stat", process);
     int file = open(path, O_RDONLY);
     if (file < 0) return 0;
     // The line begins with "PID (NAME) STATE PARENT", and the name may contain anything.
-    const char *rest = read(file, line, sizeof line - 1) > 0 ? strrchr(line, ')') : NULL;
+    char *rest = read(file, line, sizeof line - 1) > 0 ? strrchr(line, ')') : NULL;
     close(file);
     pid_t parent;
-    return rest && sscanf(rest, ") %*c %d", &parent) == 1 ? parent : 0;
+    if (!rest || sscanf(rest, ") %*c %d", &parent) != 1) return 0;
+    *rest = 0;
+    if (name) snprintf(name, 16, "%s", strchr(line, '(') + 1);
+    return parent;
+}
+
+static bool is_descendant(pid_t process, char name[16]) {
+    pid_t self = getpid(), ancestor = parent_of(process, name);
+    for (int depth = 0; ancestor > 0 && ancestor != self && depth < depth_limit; depth++) {
+        ancestor = parent_of(ancestor, NULL);
+    }
+    return ancestor == self;
 }
 
 static void signal_if_descendant(int process, int signal) {
-    pid_t self = getpid(), ancestor = parent_of(process);
-    for (int depth = 0; ancestor > 0 && ancestor != self && depth < depth_limit; depth++) ancestor = parent_of(ancestor);
-    if (ancestor == self) kill(process, signal);
+    if (is_descendant(process, NULL)) kill(process, signal);
 }
 
 void toystore_signal_descendants(int signal) { for_each_number("/proc", signal_if_descendant, signal); }
+
+static char *names;
+
+static void name_if_descendant(int process, int size) {
+    char name[16];
+    size_t length = strlen(names);
+    if (!is_descendant(process, name)) return;
+    snprintf(names + length, size - length, "%s%s %d", length ? ", " : "", name, process);
+}
+
+void toystore_name_descendants(char *text, int size) {
+    names = text;
+    for_each_number("/proc", name_if_descendant, size);
+}
 
 static void note_descriptor(int descriptor, int unused) {
     if (descriptor < descriptor_limit) is_inherited[descriptor] = fcntl(descriptor, F_GETFD) == 0;

@@ -121,7 +121,26 @@ def signals_reach_the_command_and_the_lock_is_released():
         assert holder.result() == (9, "", "")
     holder = Holder("-n", "c", script="sleep 100 & echo $!; read line")
     holder.terminate()
-    assert holder.result() == (-signal.SIGTERM, "", "")
+    status, output, errors = holder.result()
+    assert (status, output) == (-signal.SIGTERM, "") and f"sleep {holder.processes[0]}" in errors, errors
+
+
+def a_daemon_is_ended_and_named_or_left_running():
+    start = ["--", "sh", "-c", "setsid nohup sleep 100 </dev/null >/dev/null 2>&1 & echo $!"]
+    status, daemon, errors = toystore("lock", "daemon", *start)
+    assert status == 0 and not Path("/proc", daemon.strip()).exists()
+    assert f"sleep {int(daemon)}" in errors and "--leave-running" in errors, errors
+    status, daemon, errors = toystore("lock", "daemon", "--leave-running", *start)
+    assert (status, errors) == (0, ""), errors
+    try:
+        # This outlasts the second that a keeper gives to what is left.
+        assert toystore("lock", "daemon", "-n", "--", "sleep", "2")[0] == 0
+        assert Path("/proc", daemon.strip(), "cmdline").read_bytes().startswith(b"sleep")
+    finally:
+        os.kill(int(daemon), signal.SIGKILL)
+    holder = Holder("daemon", "--leave-running", "--ttl", "1h")
+    holder.kill()
+    until(lambda: not holder.is_working())
 
 
 def a_signal_to_the_job_reaches_the_command_once():
@@ -219,6 +238,7 @@ with ThreadPoolExecutor(3) as checks:
             holders_take_turns_in_the_order_of_their_fences,
             a_lock_that_is_taken_away_ends_the_command_and_stays_with_the_other,
             signals_reach_the_command_and_the_lock_is_released,
+            a_daemon_is_ended_and_named_or_left_running,
             a_lock_that_was_taken_without_an_answer_is_taken_again,
             a_signal_to_the_job_reaches_the_command_once,
             those_who_wait_learn_who_holds_the_lock_and_what_ends_the_wait,

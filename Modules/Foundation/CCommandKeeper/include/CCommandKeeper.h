@@ -22,6 +22,8 @@ typedef struct {
     int signal, code;
     /// Whether a deadline has passed before the command ended.
     bool is_overdue;
+    /// The processes that the command has left behind, and that were ended, as in "sleep 71, tee 72". It may be cut.
+    char leftovers[200];
 } toystore_keeper_result;
 
 /// Returns the milliseconds since the boot, including those in which the machine was suspended.
@@ -32,12 +34,14 @@ int64_t toystore_keeper_now(void);
 bool toystore_keeper_prepare(void);
 
 /// Starts the command with a further variable, and passes signals on to it from now on. Returns 0 or an errno.
-int toystore_keeper_start(char *const *arguments, const char *variable, const char *value, toystore_keeper_deadlines);
+/// With `leaves_running`, the descendants of a command that has ended before its deadline are left alone.
+int toystore_keeper_start(char *const *arguments, const char *variable, const char *value, toystore_keeper_deadlines,
+                          bool leaves_running);
 
 /// Moves the deadlines. Once the first has passed or the command has ended, they can only become earlier.
 void toystore_keeper_move(toystore_keeper_deadlines);
 
-/// Blocks until the command and all of its descendants have ended.
+/// Blocks until the command and all of its descendants have ended, or are left running.
 toystore_keeper_result toystore_keeper_wait(void);
 
 #endif
