@@ -76,6 +76,21 @@ import Testing
         #expect(most == 4 && replies == Array(repeating: .success(KeyPage()), count: 64))
     }
 
+    @Test mutating func `pages beyond the limit wait for their turn, and only those beyond the queue are refused`() {
+        for _ in 0..<64 + 1024 + 1 { request() }
+        #expect(replies == [.failure(.busy(retryAfterMilliseconds: 100))])
+        finish(answeringAt: [0, 1, 2])
+        #expect(replies.count { $0 == .success(KeyPage()) } == 64 + 1024)
+    }
+
+    @Test mutating func `a page waits for its turn for half of its time`() {
+        for _ in 0..<64 { request() }
+        request(RequestOptions(timeout: 200_000_000))
+        step(nil)
+        #expect(now == Instant.zero.advanced(by: .milliseconds(100)))
+        #expect(replies == [.failure(.busy(retryAfterMilliseconds: 100))])
+    }
+
     @Test(arguments: [PeerReply<ScannedKeys>.failed, .busy])
     mutating func `a member that hangs gets neither further scans nor, later, those of finished pages`(
         response: PeerReply<ScannedKeys>

@@ -15,8 +15,10 @@ public struct ListingConfiguration: Sendable {
     public var patience: Duration = .milliseconds(500)
     /// The delay before the second attempt at a page. It grows with each further one.
     public var retryDelay: Duration = .milliseconds(25)
-    /// The maximum number of pages that a node coordinates at a time. Further ones are answered with `busy`.
+    /// The maximum number of pages that a node coordinates at a time. Further ones wait for their turn.
     public var pageLimit = 64
+    /// The maximum number of pages that wait, each for half of its timeout at most. Others are answered with `busy`.
+    package var waitingLimit: Int = 1024
     /// The maximum number of scans that a node has in flight at one member. Further ones wait for their turn.
     public var scansPerMember = 4
     /// The maximum number of scans that wait for a node's store. Further ones are answered with `busy`.
@@ -24,6 +26,11 @@ public struct ListingConfiguration: Sendable {
 
     /// Creates a configuration with the default values.
     public init() {}
+
+    /// Returns the time that a page may take.
+    func timeout(for options: RequestOptions) -> Duration {
+        min(max(options.timeout.map { .nanoseconds($0) } ?? timeout, .milliseconds(1)), RequestOptions.timeoutLimit)
+    }
 
     /// Returns R of a listing.
     func read(for options: RequestOptions) -> QuorumLevel {
@@ -64,9 +71,13 @@ struct Lister<Draft: ListingDraft>: StateMachine {
         case reply(Result<Draft.Page, RequestFailure>, request: UInt64)
     }
 
+    private static var busy: RequestFailure { .busy(retryAfterMilliseconds: 100) }
+
     private let configuration: ListingConfiguration
     private var view: ClusterView
     private var pages: [PageCoordination<Draft>] = []
+    /// The pages that have not begun, oldest first, each with the end of its wait.
+    private var waiting: [(page: PageCoordination<Draft>, end: Instant)] = []
     private var scans: ScanQueue<Effect>
 
     init(configuration: ListingConfiguration, view: ClusterView) {
@@ -75,7 +86,10 @@ struct Lister<Draft: ListingDraft>: StateMachine {
         scans = ScanQueue(configuration: configuration)
     }
 
-    var nextDeadline: Instant? { pages.isEmpty ? nil : pages.lazy.map(\.alarm).min() }
+    var nextDeadline: Instant? {
+        guard let alarm = pages.lazy.map(\.alarm).min() else { return nil }
+        return waiting.reduce(alarm) { min($0, $1.end) }
+    }
 
     mutating func receive(_ event: consuming Event, at now: Instant, into effects: inout Effects<Effect>) {
         var requested = Effects<Effect>()
@@ -85,10 +99,9 @@ struct Lister<Draft: ListingDraft>: StateMachine {
                 effects.emit(.reply(.failure(refusal), request: number))
                 return
             }
-            var page = PageCoordination<Draft>(
+            let page = PageCoordination<Draft>(
                 request, number: number, time: time, configuration: configuration, view: view, at: now)
-            page.begin(in: view, at: now, into: &requested)
-            if !page.isFinished { pages.append(page) }
+            waiting.append((page, now.advanced(by: configuration.timeout(for: Draft.options(of: request)) / 2)))
         case .answered(let ticket, let reply):
             let next = scans.finish(ticket) { [pages] waiting in pages.contains { $0.waits(for: waiting) } }
             if let next { effects.emit(next) }
@@ -99,6 +112,7 @@ struct Lister<Draft: ListingDraft>: StateMachine {
             self.view = view
         }
         pass(requested.takeAll(), into: &effects)
+        beginWaiting(at: now, into: &effects)
     }
 
     mutating func expire(at now: Instant, into effects: inout Effects<Effect>) {
@@ -107,6 +121,19 @@ struct Lister<Draft: ListingDraft>: StateMachine {
             var requested = Effects<Effect>()
             pages[index].expire(in: view, at: now, into: &requested)
             if pages[index].isFinished { pages.remove(at: index) }
+            pass(requested.takeAll(), into: &effects)
+        }
+        for (page, end) in waiting where end <= now { effects.emit(.reply(.failure(Self.busy), request: page.number)) }
+        waiting.removeAll { $0.end <= now }
+        beginWaiting(at: now, into: &effects)
+    }
+
+    private mutating func beginWaiting(at now: Instant, into effects: inout Effects<Effect>) {
+        while pages.count < configuration.pageLimit, !waiting.isEmpty {
+            var page: PageCoordination<Draft> = waiting.removeFirst().page
+            var requested = Effects<Effect>()
+            page.begin(in: view, at: now, into: &requested)
+            if !page.isFinished { pages.append(page) }
             pass(requested.takeAll(), into: &effects)
         }
     }
@@ -130,6 +157,6 @@ struct Lister<Draft: ListingDraft>: StateMachine {
         if let refusal = view.refusalOfLocalQuorums, configuration.read(for: Draft.options(of: request)) == .local {
             return .invalid(refusal)
         }
-        return pages.count < configuration.pageLimit ? nil : .busy(retryAfterMilliseconds: 100)
+        return waiting.count < configuration.waitingLimit ? nil : Self.busy
     }
 }

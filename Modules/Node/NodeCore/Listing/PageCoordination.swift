@@ -58,8 +58,7 @@ struct PageCoordination<Draft: ListingDraft> {
         self.request = request
         self.configuration = configuration
         self.time = time
-        let timeout = Draft.options(of: request).timeout.map { Duration.nanoseconds($0) } ?? configuration.timeout
-        deadline = now.advanced(by: min(max(timeout, .milliseconds(1)), RequestOptions.timeoutLimit))
+        deadline = now.advanced(by: configuration.timeout(for: Draft.options(of: request)))
         read = configuration.read(for: Draft.options(of: request))
         draft = Draft(request, read: read, view: view)
         alarm = now
