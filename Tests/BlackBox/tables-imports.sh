@@ -83,6 +83,10 @@ refused 2 'correct the file first' import - < <(cat misfit && echo '{')
 succeeds call UpdateTable '{"TableName":"users","GlobalSecondaryIndexUpdates":[{"Delete":{"IndexName":"by-email"}}]}'
 refused 0 '^imported 2 items$' import misfit
 
+items g h | jq -s '{Users: map({PutRequest: .})}' >batch.json
+refused 0 '^imported 2 items$' import batch.json
+prints '"h"' run export --table users -
+
 jq -n '{key: "jobs", type: "list", items: ["mail"]}' >jobs.json
 refused 2 'span several lines' run import jobs.json --atomic-db 3
 follow 'Convert it'

@@ -9,6 +9,8 @@ import Testing
     private static let b: String = #"{"Item":{"S":"milk"},"Items":{"L":[]},"Count":{"N":"1.50"}}"#
     private static let scan: String = "{\n \"Items\": [\n  \(a),\n  \(b)\n ],\n \"Count\": 2,\n \"NextToken\": null\n}"
 
+    private static func put(_ item: String) -> String { #"{"PutRequest": {"Item": \#(item)}}"# }
+
     private func read(_ text: String, inPiecesOf size: Int = 7) throws -> (items: [String], reader: ItemReader) {
         var rest = ArraySlice(text.utf8)
         var reader = ItemReader(
@@ -27,6 +29,8 @@ import Testing
             ("\(a)\r\(b)\r", false), ("{\n\"Item\": \(a)\n}\n\(b)", false), (scan, false),
             (#"{"Count":1,"Items":[\#(a)],"LastEvaluatedKey":\#(a)}{"Items":[]}{"Items":[\#(b)]}"#, false),
             (#"{"Items":[\#(a)],"Count":2,"NextToken":"x"}{"Items":[\#(b)],"Count":2}"#, false),
+            (#"{"shop": [\#(put(a)), \#(put(b))]}"#, false),
+            (#"{"RequestItems":{"shop":[\#(put(a))]},"ReturnConsumedCapacity":"NONE"}{"shop":[\#(put(b))]}"#, false),
         ] as [(String, Bool)])
     func `each form gives the same items, however it arrives`(text: String, isLineByLine: Bool) throws {
         for size in [1, 2, 3, 1000] {
@@ -69,6 +73,10 @@ import Testing
         (#"{"id":"a"}"#, "plain JSON"), (#"{"Metadata":{},"Keys":{},"NewImage":{}}"#, "incremental"),
         (#"{"dataFileS3Key":"a"}"#, "manifest"), (#"{"export":{}}"#, "without --table"),
         (#"$ion_1_0 {Item:{id:"a"}}"#, "Ion"), ("id,name\na,b", "CSV"), ("[\(a)]", "JSON array"),
+        (#"{"one":[\#(put(a))],"two":[\#(put(b))]}"#, "several tables"),
+        (#"{"one":[\#(put(a))]}{"two":[\#(put(b))]}"#, "several tables"),
+        (#"{"one":[\#(put(a)),{"DeleteRequest":{"Key":\#(a)}}]}"#, "DeleteRequest"),
+        (#"{"one":[\#(put(a)),\#(a)]}"#, "PutRequest"), (#"{"tags":["a"]}"#, "plain JSON"),
     ])
     func `another format is named`(text: String, name: String) {
         let flaw = #expect(throws: LineFlaw.self) { try read(text) }

@@ -5,6 +5,7 @@ import CommandSupport
 ///     {"Item":{"id":{"S":"a"}}}                    a line of an export
 ///     {"Items":[{"id":{"S":"a"}}],"Count":1}       a page of a scan or a query
 ///     {"id":{"S":"a"}}                             an item by itself
+///     {"T":[{"PutRequest":{"Item":{…}}}]}          a batch of writes, which it holds as a whole
 ///     {"defects":{"oneInstant":false,"gaps":0}}    the end of an export that is not whole
 struct ItemReader {
     private enum Place {
@@ -26,6 +27,9 @@ struct ItemReader {
     private var lacksItems: Bool = false
     /// The field with which the last page points to a further one.
     private var continuation: String?
+    private var requests: WriteRequests = WriteRequests()
+    /// The items of a batch that have not been returned yet.
+    private var batch: ArraySlice<JSONSlice> = []
 
     /// The line in which the last item, or the flaw, begins.
     private(set) var line: Int = 0
@@ -52,6 +56,7 @@ struct ItemReader {
         while true {
             switch place {
             case .betweenObjects:
+                if let item = batch.popFirst() { return item }
                 guard try json.hasMore() else { return nil }
                 if json.line == line { isLineByLine = false }
                 line = json.line
@@ -93,7 +98,7 @@ struct ItemReader {
         return .inObject(isAtStart: false)
     }
 
-    /// Returns the item of the object that has ended, unless that is a page or names defects.
+    /// Returns the item of the object that has ended, unless that is a page or a batch, or names defects.
     private mutating func endObject() throws(LineFlaw) -> JSONSlice? {
         if json.line != line { isLineByLine = false }
         let object = JSONSlice(bytes: ([UInt8(ascii: "{")] + fields + [UInt8(ascii: "}")])[...])
@@ -114,6 +119,10 @@ struct ItemReader {
         // An item by itself may have an attribute with the name Item, beside its key.
         let isWrapped = items.contains { members.count == 1 || ItemFormat.untypedAttribute(of: $0.value) == nil }
         if !isWrapped, ItemFormat.untypedAttribute(of: object) == nil { return object }
+        if !isWrapped, let puts = try requests.items(in: object) {
+            (batch, isLineByLine) = (puts[...], false)
+            return nil
+        }
         guard items.count == 1 else { throw ItemFormat.flaw(ofObjectWith: Set(members.map(\.name))) }
         for (name, _) in members where name != "Item" {
             let shown = String(name.unicodeScalars.prefix(64))
