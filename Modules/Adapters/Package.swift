@@ -14,6 +14,7 @@ let hummingbird = Target.Dependency.product(name: "Hummingbird", package: "hummi
 
 let package = Package(
     name: "toystore-adapters",
+    platforms: [.macOS(.v15)],
     products: [
         .library(name: "ToystoreHummingbird", targets: ["HummingbirdByPath"]),
         .library(name: "ToystoreSessions", targets: ["SessionsByPath"]),

@@ -17,6 +17,11 @@ for target in {aarch64,x86_64}-{macos.15.0,linux-musl}; do
     done
 done
 echo "the C of the libraries compiles for macOS and musl"
+# There, SwiftPM rejects a package that supports an older system than one of its dependencies does.
+for manifest in Tests/BlackBox/{libraries,replicated-map}/Package.swift Modules/Adapters/Package.swift \
+    Modules/Guides/UsingThePackage.md; do
+    grep -qF "$(grep -om 1 'platforms: .*,' "$root/Package.swift")" "$root/$manifest" || fail "$manifest lacks our platforms"
+done
 
 tag_copy
 mkdir -p user/Sources/{hashing-example,Ring}

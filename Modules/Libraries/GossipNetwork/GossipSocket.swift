@@ -53,7 +53,10 @@ package final class GossipSocket: Sendable {
     /// It bypasses the channel, which would close the socket for good if the system rejects one datagram. That happens
     /// if the member has an address of the other IP version, if there is no route to it, or if a firewall forbids it.
     package func send(_ datagram: GossipDatagram, to address: GossipAddress) {
-        guard let remote = try? SocketAddress(ipAddress: address.host, port: Int(address.port)) else { return }
+        // On macOS, a socket of IPv6 reaches an address of IPv4 only in its mapped form.
+        let isMapped: Bool = channel.localAddress?.protocol == .inet6 && !address.host.contains(":")
+        let host: String = isMapped ? "::ffff:\(address.host)" : address.host
+        guard let remote = try? SocketAddress(ipAddress: host, port: Int(address.port)) else { return }
         var bytes = channel.allocator.buffer(capacity: GossipDatagram.byteLimit)
         datagram.encode(into: &bytes)
         for bytes in handlers.seal(bytes) { send(bytes, to: remote) }

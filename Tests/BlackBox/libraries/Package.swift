@@ -15,6 +15,7 @@ let examples: [(name: String, products: [String])] = [
 
 let package = Package(
     name: "libraries",
+    platforms: [.macOS(.v15)],
     dependencies: [.package(path: "../toystore")],
     targets: examples.map { name, products in
         .executableTarget(
