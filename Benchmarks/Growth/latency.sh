@@ -40,7 +40,7 @@ latency() {
     local before third
     begin_with 3 1
     # Clients use the two nodes that stay.
-    mixed=("${load[@]::7}" --keys "$1")
+    mixed=("${load[@]::9}" --keys "$1")
     "${mixed[@]}" --mix get --w all --in-flight 64 --warmup 1ms --duration 100ms 2>load.log |
         jq -e '.unwrittenKeys == 0' >/dev/null || fail "not all keys were written" load.log
     mixed+=(--no-preload)

@@ -14,7 +14,7 @@ for index in {1..10}; do
     new_port
     ports[index]=$port
 done
-load=("$PROGRAMS/toystore-bench" load --json)
+load=("$PROGRAMS/toystore-bench" load --json --prefix toybench)
 seeds=()
 for index in 1 2 3; do
     load+=(--target "127.0.0.1:${ports[index]}")

@@ -46,6 +46,9 @@ struct LoadCommand: AsyncParsableCommand {
         guard load.workload == nil || load.shares == nil && load.write == .put else {
             throw ValidationError("--workload has its own requests: omit --mix and --write")
         }
+        guard target.isEmpty || !load.noPreload || !load.mix.reads || load.prefix != nil else {
+            throw ValidationError("each run has keys of its own, so --no-preload needs the --prefix of an earlier run")
+        }
         guard !target.isEmpty || !removeKeys else { throw ValidationError("--remove-keys needs --target") }
         guard (1...64).contains(nodes.count) else { throw ValidationError("--nodes must be 1 to 64") }
         guard (1...64).contains(nodes.loops ?? 1) else { throw ValidationError("--loops must be 1 to 64") }
@@ -69,6 +72,8 @@ struct LoadCommand: AsyncParsableCommand {
         plan.write = load.write
         plan.skew = load.skew ?? (load.workload == nil ? 0 : OperationMix.Workload.skew)
         plan.keys = load.keys ?? 100_000
+        // An earlier run may have left values that this one cannot increment, or deletes that slow its scans down.
+        plan.prefix = load.prefix ?? "toyb" + String(Int.random(in: 36 * 36 * 36..<36 * 36 * 36 * 36), radix: 36)
         plan.writingLimit = load.keys == nil ? .seconds(15) : nil
         plan.valueByteCount = load.valueSize
         plan.options = Coordinator.RequestOptions(readLevel: load.r, writeLevel: load.w)
@@ -121,6 +126,7 @@ struct LoadCommand: AsyncParsableCommand {
         if let login { (plan.encryption, plan.token) = (login.tls?.encryption, login.token) }
         let table: RoutingTable? = try await survey(for: plan, as: login)
         if load.route { plan.routes = table }
+        plan.zones = try await LoadRun.zones(ofTargetsOf: plan)
         let run = try await LoadRun.open(plan, logger: logger)
         let interruption = given ?? Interruption()
         interruption.perform { run.stop() }
@@ -152,7 +158,8 @@ struct LoadCommand: AsyncParsableCommand {
         interruption.perform {}
         await run.close()
         if interruption.hasHappened, result.tally.answeredInTime == 0, result.tally.failures == 0 {
-            let keys: String = left > 0 ? "; keys left: \(LoadReport.describe(keysLeft: left))" : ""
+            let keys: String =
+                left > 0 ? "; keys left: \(LoadReport.describe(keysLeft: left, prefix: plan.prefix))" : ""
             throw LoadReport.Flaw(description: "interrupted before anything was measured" + keys)
         }
         var report = LoadReport(
@@ -163,7 +170,8 @@ struct LoadCommand: AsyncParsableCommand {
         report.readsMustBeCurrent = table.map { table in
             QuorumPromise(
                 options: plan.options, members: table.nodes.count,
-                replicas: table.replicas(of: RequestMaker.key(0)).count, hasLocalDefaults: result.hasLocalDefaults
+                replicas: table.replicas(of: RequestMaker.key(0, prefix: plan.prefix)).count,
+                hasLocalDefaults: result.hasLocalDefaults
             ).holds
         }
         return (report, result.tally)
@@ -211,9 +219,12 @@ struct LoadOptions: ParsableArguments {
     var givenValueSize: Int?
     @Option(help: "Number of keys. (default: 100000; with gets, at most those written in 15 s)")
     var keys: Int?
+    @Option(help: "The eight bytes with which the keys begin. (default: toyb and four random characters)")
+    var prefix: String?
     @Option(help: "Zipf's exponent for the popularity of keys. (default: 0, all alike; 0.99 with --workload)")
     var skew: Double?
-    @Flag(help: "Send each request to its key's first owner, as the Swift client does.") var route: Bool = false
+    @Flag(help: "Send each request to its key's first owner in the zones of the targets, as the Swift client does.")
+    var route: Bool = false
     @Flag(help: "Do not use fallbacks for unreachable owners.") var strict: Bool = false
     @Option(
         help: ArgumentHelp(

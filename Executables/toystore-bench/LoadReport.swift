@@ -17,10 +17,26 @@ struct LoadReport: Codable {
         let latency: LatencySummary?
         /// Counts by kind; kinds that did not occur are absent.
         let failures: [String: Int]
+
+        var failuresText: String {
+            failures.sorted { $0.key < $1.key }.map { "\($0.key) \(NumberText.grouped($0.value))" }.joined(
+                separator: ", ")
+        }
+
+        /// Whether most requests have failed. A set-if-absent is meant to be refused if its key has a value.
+        var hasMostlyFailed: Bool {
+            let isConditional: Bool = name == LoadPlan.Write.setIfAbsent.rawValue
+            let meant: Int = isConditional ? failures[LoadFailureKind.refused.rawValue] ?? 0 : 0
+            return failures.values.reduce(0, +) - meant > operations + meant
+        }
     }
 
     let cluster: String
     let load: String
+    /// The beginning of all keys.
+    let prefix: String
+    /// The units of the fields whose names lack them.
+    let units: [String: String]
     let machine: MachineDescription
     /// The duration of the measurement.
     let seconds: Double
@@ -72,6 +88,10 @@ struct LoadReport: Codable {
         let tally = result.tally
         self.cluster = cluster
         load = Self.describe(plan)
+        prefix = plan.prefix
+        units = [
+            "latency": "microseconds", "longestGap": "microseconds", "maxLatency": "microseconds", "rate": "per second",
+        ]
         machine = .current
         seconds = Double(result.window) / 1e9
         operations = plan.mix.operations.map { kind in
@@ -120,8 +140,12 @@ struct LoadReport: Codable {
         if let operation = operations.first(where: { $0.operations == 0 && !$0.failures.isEmpty }) {
             return Flaw(description: "no \(operation.name) was answered")
         }
-        guard !lostNodes.isEmpty else { return nil }
-        return Flaw(description: "\(lostNodes.joined(separator: ", ")) no longer answered at the end")
+        guard lostNodes.isEmpty else {
+            return Flaw(description: "\(lostNodes.joined(separator: ", ")) no longer answered at the end")
+        }
+        return operations.first(where: \.hasMostlyFailed).map {
+            Flaw(description: "most \($0.name)s have failed: \($0.failuresText)")
+        }
     }
 
     private static func describe(_ faults: ReadFaults) -> String {
@@ -129,9 +153,11 @@ struct LoadReport: Codable {
             .map { "\(NumberText.grouped($0.0)) \($0.1)" }.joined(separator: ", ")
     }
 
-    static func describe(keysLeft count: Int) -> String {
-        "\(String(buffer: RequestMaker.key(0))) to \(String(buffer: RequestMaker.key(count - 1))); "
-            + "toystore delete --prefix \(RequestMaker.prefix) deletes them"
+    static func describe(keysLeft count: Int, prefix: String) -> String {
+        let (first, last): (ByteBuffer, ByteBuffer) = (
+            RequestMaker.key(0, prefix: prefix), RequestMaker.key(count - 1, prefix: prefix)
+        )
+        return "\(String(buffer: first)) to \(String(buffer: last)); toystore delete --prefix \(prefix) deletes them"
     }
 
     /// Describes the load in words.
@@ -151,7 +177,9 @@ struct LoadReport: Codable {
                 "values of \(NumberText.grouped(plan.valueByteCount)) bytes",
                 "\(NumberText.grouped(plan.keys)) keys" + (plan.skew > 0 ? " with a skew of \(plan.skew)" : ""),
             ] + (quorums.isEmpty ? ["default R and W"] : quorums) + (plan.options.sloppy ? [] : ["strict"])
-            + (plan.routes == nil ? [] : ["routed"])).joined(separator: ", ")
+            + (plan.routes == nil
+                ? [] : ["routed" + (plan.zones.map { " within \($0.sorted().joined(separator: " and "))" } ?? "")]))
+            .joined(separator: ", ")
     }
 
     /// The report as JSON, with a newline at its end.
@@ -191,10 +219,7 @@ struct LoadReport: Codable {
             notes.append(("values read", Self.describe(faults) + excuse))
         }
         for operation in operations where !operation.failures.isEmpty {
-            let kinds = operation.failures.sorted { $0.key < $1.key }.map {
-                "\($0.key) \(NumberText.grouped($0.value))"
-            }
-            notes.append(("failed \(operation.name)s", kinds.joined(separator: ", ")))
+            notes.append(("failed \(operation.name)s", operation.failuresText))
         }
         if unknown > 0 {
             notes.append(("unknown", "\(NumberText.grouped(unknown)) failed writes may have been applied"))
@@ -228,7 +253,7 @@ struct LoadReport: Codable {
             let count = NumberText.grouped(omittedKeys)
             notes.append(("left out", "\(count) more keys were not written in time; --keys lifts the time limit"))
         }
-        if let keysLeft, keysLeft > 0 { notes.append(("keys left", Self.describe(keysLeft: keysLeft))) }
+        if let keysLeft, keysLeft > 0 { notes.append(("keys left", Self.describe(keysLeft: keysLeft, prefix: prefix))) }
         if let each = cpuMicrosecondsPerOperation, let own = generatorMicrosecondsPerOperation {
             let share =
                 nodesInProcess

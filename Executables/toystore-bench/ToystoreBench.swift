@@ -23,7 +23,7 @@ struct ToystoreBench: AsyncParsableCommand {
             EXIT STATUS:
               0  done, even if some requests failed: the table shows how many
               2  wrong usage
-              3  no request, no put or no get was answered, a node no longer answered at the end, a read got what \
+              3  most requests of a kind failed, a node no longer answered at the end, a read got what \
             it should not have, or --remove-keys has left keys
               4  not all of the output could be written
             """,

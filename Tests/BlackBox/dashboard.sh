@@ -64,7 +64,8 @@ case ${1-} in
         --join manual --transfer-rate 64KiB
     targets=()
     for index in 1 2 3 5; do targets+=(--target "127.0.0.1:${ports[index]}"); done
-    load=("$(dirname "$node_program")/toystore-bench" "${targets[@]}" --keys 4000 --value-size 4000 --mix 25/75)
+    load=("$(dirname "$node_program")/toystore-bench" "${targets[@]}" --keys 4000 --value-size 4000 --mix 25/75
+        --prefix toybench)
     "${load[@]}" --rate 100 --duration 1s >"$folder/load.log" 2>&1 || fail "the keys cannot be written" "$folder/load.log"
     "${load[@]}" --rate 60 --duration 5m --no-preload >/dev/null 2>&1 &
     started+=($!)

@@ -24,10 +24,15 @@ for workload in a b c d e f; do
 done
 echo "the six workloads run"
 
-bench --workload d || fail "workload d fails without routes" errors
+bench --workload d --prefix toybench || fail "workload d fails without routes" errors
 last=$("$toystore" keys --sorted | tail -n 1)
 grep -q "^keys left: toybench00000000 to \($last\|$(printf 'toybench%08d' $((10#${last#toybench} + 1)))\);" report ||
     fail "the report does not name the last key, $last" report
+
+bench --workload e --in-flight 8 --json || fail "many listings at once fail" errors
+holds 'all(.operations[]; .failures == {}) and .units.latency == "microseconds"'
+bench --mix put --write increment --json || fail "a run meets the keys of an earlier one" errors
+holds 'all(.operations[]; .failures == {})'
 
 requests() { curl -sf -m 20 "$(url "$1" /metrics)" | awk '/^toystore_requests_total.*put/ { sum += $2 } END { print sum + 0 }'; }
 before=$(requests 2)

@@ -168,7 +168,7 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
         object.write(
             .value(ByteBuffer(), contentType: ""), timestamp: .zero, seeing: .seen(CausalContext()),
             as: ActorID(node: NodeID(high: 1, low: 2), epoch: 1))
-        page.entries = [KeyState(key: RequestMaker.key(key), object: object)]
+        page.entries = [KeyState(key: RequestMaker.key(key, prefix: LoadPlan(targets: []).prefix), object: object)]
         _ = connection.send(kind: .keys, flags: .reply, requestID: id) { QueryAnswer.range(page).encode(into: &$0) }
     }
 

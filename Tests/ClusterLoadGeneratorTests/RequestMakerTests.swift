@@ -126,13 +126,28 @@ struct RequestMakerTests {
         #expect(abs(count - percent * 100) < 200)
     }
 
-    @Test(arguments: [OperationMix.Workload.c, .d]) func `skewed keys follow Zipf's law`(
-        workload: OperationMix.Workload
-    ) {
+    @Test func `the most popular key of a workload gets the share that it has in YCSB`() {
+        var plan = plan
+        plan.skew = OperationMix.Workload.skew
+        var maker = RequestMaker(
+            plan, keys: .random(count: 20_000), mix: OperationMix(.c),
+            ledger: WriteLedger(keys: 20_000, valueByteCount: 13), generator: SeededGenerator(seed: 1))
+        var counts = [Int](repeating: 0, count: 20_000)
+        for _ in 0..<100_000 where maker.draw() {
+            maker.sent()
+            counts[maker.current.key] += 1
+        }
+        // The hash of 0 is the number in YCSB's first key, user6284781860667377211. Its share is 1 / 26.469.
+        #expect((3600...4000).contains(counts[6_284_781_860_667_377_211 % 20_000]))
+        #expect(counts.count { $0 > 3000 } == 1)
+    }
+
+    @Test(arguments: [OperationMix.getOnly, OperationMix(.d)])
+    func `skewed keys follow Zipf's law`(mix: OperationMix) {
         var plan = plan
         plan.skew = 0.99
         var maker = RequestMaker(
-            plan, keys: .random(count: 20), mix: OperationMix(workload),
+            plan, keys: .random(count: 20), mix: mix,
             ledger: WriteLedger(keys: 20, valueByteCount: 13),
             generator: SeededGenerator(seed: 1))
         var counts = [Int](repeating: 0, count: 20)
@@ -142,7 +157,7 @@ struct RequestMakerTests {
             if maker.current.operation == .get { counts[maker.current.key] += 1 }
         }
         let sorted = counts.sorted(by: >)
-        #expect(counts[workload == .d ? 19 : 0] == sorted[0] && sorted[19] > 0)
+        #expect(counts[mix.workload == .d ? 19 : 0] == sorted[0] && sorted[19] > 0)
         #expect(abs(Double(sorted[0]) / Double(sorted[1]) - 1.99) < 0.15)
     }
 

@@ -7,11 +7,11 @@ import Testing
 import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct RoutedLoadTests {
-    private func plan(_ endpoints: [Endpoint]) -> LoadPlan {
+    private func plan(_ endpoints: [Endpoint], zones: [String]? = nil) -> LoadPlan {
         let members = endpoints.enumerated().map { index, endpoint in
             Member(
                 id: NodeID(high: 1, low: UInt64(index + 1)), name: "n\(index)", host: endpoint.host,
-                port: UInt16(endpoint.port), state: .up, holdings: .all(of: 16))
+                port: UInt16(endpoint.port), zone: zones?[index] ?? "", state: .up, holdings: .all(of: 16))
         }
         var plan = LoadPlan(targets: [endpoints[0]])
         plan.routes = RoutingTable(
@@ -28,11 +28,24 @@ import WireFormat
         await run.close()
         let routes = try #require(plan.routes)
         for node in nodes {
-            let owned = (0..<200).map(RequestMaker.key)
+            let owned = (0..<200).map { RequestMaker.key($0, prefix: plan.prefix) }
                 .filter { routes.nodes[Int(routes.replicas(of: $0)[0])].endpoint == node.endpoint }
             #expect(!owned.isEmpty && Set(node.writes.keys) == Set(owned.map { String(buffer: $0) }))
             await node.stop()
         }
+    }
+
+    @Test func `requests stay in the zone of the target`() async throws {
+        let nodes = [try await FakeNode(.proper), try await FakeNode(.proper), try await FakeNode(.proper)]
+        var plan = plan(nodes.map(\.endpoint), zones: ["west", "east", "east"])
+        // Every fake node has the ID of the second member, whatever its address is.
+        plan.zones = try await LoadRun.zones(ofTargetsOf: plan)
+        let run = try await LoadRun.open(plan, logger: FakeNode.logger)
+        _ = await run.writeAllKeys()
+        await run.close()
+        let counts = nodes.map(\.writes.count)
+        #expect(plan.zones == ["east"] && counts[0] == 0 && counts[1] > 0 && counts[2] == 200 - counts[1])
+        for node in nodes { await node.stop() }
     }
 
     @Test func `a closed loop goes on if it loses the member that has all its requests`() async throws {

@@ -81,6 +81,12 @@ struct ReportTests {
         #expect(try report(puts: puts, gets: gets, lostNodes: lostNodes).flaw?.description == expected)
     }
 
+    @Test func `a run fails if most requests of a kind have, and the report names the reason`() throws {
+        #expect(try report(puts: 595, failures: #""busy": 595"#).flaw == nil)
+        let flaw = try report(puts: 595, failures: #""busy": 13455"#).flaw
+        #expect(flaw?.description == "most puts have failed: busy 13,455")
+    }
+
     @Test(arguments: ["true", "false", "null"])
     func `a wrong value is always a flaw, and an old one only against a promise`(promise: String) throws {
         func report(wrong: Int, old: Int) throws -> LoadReport {
@@ -95,14 +101,17 @@ struct ReportTests {
             (old.flaw != nil) == (promise == "true") && old.text.contains("the quorums allow") == (promise != "true"))
     }
 
-    private func report(puts: Int = 3, gets: Int = 5, lostNodes: String = "[]", adding fields: String = "") throws
+    private func report(
+        puts: Int = 3, gets: Int = 5, lostNodes: String = "[]", failures: String = #""timeout": 1"#,
+        adding fields: String = ""
+    ) throws
         -> LoadReport
     {
         let json = """
             {"cluster": "", "load": "", "machine": {"cores": 2, "model": "m"}, "seconds": 1, "unsent": 0, "absent": 0,
-             "unknown": 0, "mostUnknownOfOneConnection": 0, "longestGap": 0, \(fields)
+             "prefix": "", "units": {}, "unknown": 0, "mostUnknownOfOneConnection": 0, "longestGap": 0, \(fields)
              "unwrittenKeys": 0, "cpuSeconds": 1, "nodesInProcess": false, "lostNodes": \(lostNodes), "operations": [
-              {"name": "put", "operations": \(puts), "perSecond": 1, "failures": {"timeout": 1}},
+              {"name": "put", "operations": \(puts), "perSecond": 1, "failures": {\(failures)}},
               {"name": "get", "operations": \(gets), "perSecond": 1, "failures": {}}]}
             """
         return try JSONDecoder().decode(LoadReport.self, from: Data(json.utf8))

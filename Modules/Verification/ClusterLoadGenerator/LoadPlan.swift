@@ -37,6 +37,8 @@ package struct LoadPlan: Sendable {
     package var targets: [Endpoint]
     /// The table by which each request goes to its key's first owner, in place of the targets; `nil` for any target.
     package var routes: RoutingTable?
+    /// The zones to whose members the routes lead; `nil` for all (``LoadRun/zones(ofTargetsOf:)``).
+    package var zones: Set<String>?
     /// The total number of connections (``connectionCount``).
     package var connections = 12
     /// The number of event loops of the generator.
@@ -49,6 +51,8 @@ package struct LoadPlan: Sendable {
     package var write = Write.put
     /// The number of keys, at most ``keyLimit``. Each has 16 bytes.
     package var keys = 100_000
+    /// The eight bytes with which all keys begin. Eight digits follow.
+    package var prefix: String = "toybench"
     /// The exponent of the keys' popularity (``ZipfDistribution``). With 0, all are equally likely.
     package var skew: Double = 0
     /// The time after which ``LoadRun/writeAllKeys()`` sends no further key; `nil` for no limit.
@@ -75,9 +79,16 @@ package struct LoadPlan: Sendable {
         self.targets = targets
     }
 
+    /// The members that get requests, as indexes into the nodes of the routes.
+    package var routedMembers: [Int] {
+        guard let routes else { return [] }
+        return routes.nodes.indices.filter { zones?.contains(routes.zones[$0]) ?? true }
+    }
+
     /// The number of connections that are opened. With routes, each loop has equally many to each member.
     package var connectionCount: Int {
-        guard let least = routes.map({ $0.nodes.count * threads }), least > 0 else { return connections }
+        let least: Int = routedMembers.count * threads
+        guard least > 0 else { return connections }
         return max((connections + least / 2) / least, 1) * least
     }
 
@@ -98,8 +109,11 @@ package struct LoadPlan: Sendable {
         if write != .put, options.writeLevel != nil {
             return .plan("\(write.rawValue) needs a majority, so W cannot be chosen")
         }
+        if prefix.utf8.count != 8 { return .plan("the prefix must have 8 bytes, not \(prefix.utf8.count)") }
         if !(0...5).contains(skew) { return .plan("the skew must be 0 to 5, not \(skew)") }
-        if targets.isEmpty || routes?.nodes.isEmpty == true { return .plan("the plan needs at least one target") }
+        if targets.isEmpty || routes != nil && routedMembers.isEmpty {
+            return .plan("the plan needs at least one target")
+        }
         if threads > connections {
             return .plan("\(threads) threads need at least \(threads) connections, not \(connections)")
         }

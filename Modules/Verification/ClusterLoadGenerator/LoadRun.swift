@@ -48,13 +48,9 @@ package final class LoadRun: Sendable {
         }
         let run = LoadRun(plan, ledger: ledger, group: group, workers: workers)
         do {
-            let hello: Hello = try Hello(
-                role: .client, clusterName: "", features: [.extensions, .readsLocally, .writesLocally],
-                credential: plan.token)
-            var dialer = PeerDialer(as: hello, observer: { $0.log(to: logger) })
-            dialer.encryption = plan.encryption
+            let dialer: PeerDialer = try dialer(for: plan) { $0.log(to: logger) }
             for worker in workers {
-                try await worker.eventLoop.flatSubmit { [dialer] in worker.value.connect(with: dialer, logger: logger) }
+                try await worker.eventLoop.flatSubmit { worker.value.connect(with: dialer, logger: logger) }
                     .get()
             }
         } catch {
@@ -62,6 +58,32 @@ package final class LoadRun: Sendable {
             throw error as? LoadFailure ?? .connect("\(error)")
         }
         return run
+    }
+
+    /// Returns the zones of the targets that answer; `nil` if the routes have no zones. It asks each target for its ID,
+    /// because a member can be reached at other addresses than the one that it advertises.
+    package static func zones(ofTargetsOf plan: LoadPlan) async throws -> Set<String>? {
+        guard let routes = plan.routes, !routes.zones.isEmpty else { return nil }
+        let dialer: PeerDialer = try dialer(for: plan) { _ in }
+        var zones: Set<String> = []
+        for target in plan.targets {
+            let connection: RPCClientConnection? = try? await RPCClientConnection.connect(
+                to: target, with: dialer, on: MultiThreadedEventLoopGroup.singleton.any())
+            let id: NodeID? = await connection?.remote()?.nodeID
+            await connection?.close()
+            if let index = routes.nodes.firstIndex(where: { $0.id == id }) { zones.insert(routes.zones[index]) }
+        }
+        // A target that is not in the ring has no zone to keep to.
+        return zones.isEmpty ? nil : zones
+    }
+
+    private static func dialer(for plan: LoadPlan, observer: @escaping RPCObserver) throws -> PeerDialer {
+        let hello: Hello = try Hello(
+            role: .client, clusterName: "", features: [.extensions, .readsLocally, .writesLocally],
+            credential: plan.token)
+        var dialer: PeerDialer = PeerDialer(as: hello, observer: observer)
+        dialer.encryption = plan.encryption
+        return dialer
     }
 
     /// Writes each key of the plan once, as fast as responses come, until the plan's limit for writing.

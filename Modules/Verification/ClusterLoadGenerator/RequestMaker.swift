@@ -34,11 +34,11 @@ package struct RequestMaker {
 
     /// The size of a key in bytes: eight letters and eight digits.
     package static let keyByteCount: Int = 16
-    /// The letters with which all keys begin.
-    package static let prefix: String = "toybench"
     private static let scanLimit: UInt64 = 100
     /// A prime above any number of keys. Its multiples spread the popular keys, so that their scans do not overlap.
     private static let scatter: Int = 2_654_435_761
+    /// The number of ranks from which YCSB's `ScrambledZipfianGenerator` draws, whatever the number of keys is.
+    private static let scrambledRankCount: Int = 10_000_000_000
 
     /// The request that ``draw()`` has chosen.
     package private(set) var current: LoadRequest = LoadRequest(operation: .get, key: 0)
@@ -52,8 +52,11 @@ package struct RequestMaker {
     private var generator: SeededGenerator
     private var ranks: ZipfDistribution
     private let isScattered: Bool
+    /// The number of keys onto which the ranks are hashed; `nil` if each key has one rank.
+    private let scrambledKeyCount: Int?
+    private let prefix: ByteBuffer
     private var nextOfEach: Int = 0
-    private var key: ByteBuffer = RequestMaker.key(0)
+    private var key: ByteBuffer
     private var value: LoadValue
     /// What is done to the key of a put in its place, if the writes are atomic.
     private let operation: AtomicOperation?
@@ -74,7 +77,9 @@ package struct RequestMaker {
         case .random(let given): count = given
         case .each(let first, _, _): nextOfEach = first
         }
-        (ranks, isScattered) = (ZipfDistribution(count: count, skew: plan.skew), plan.skew > 0)
+        (key, prefix, isScattered) = (Self.key(0, prefix: plan.prefix), ByteBuffer(string: plan.prefix), plan.skew > 0)
+        scrambledKeyCount = isScattered && mix.workload != nil && !mix.prefersLatest ? count : nil
+        ranks = ZipfDistribution(count: scrambledKeyCount == nil ? count : Self.scrambledRankCount, skew: plan.skew)
         value = LoadValue(byteCount: plan.valueByteCount, using: &self.generator)
         operation =
             switch deletes ? .put : plan.write {
@@ -116,10 +121,18 @@ package struct RequestMaker {
     private mutating func drawKey() -> Int {
         guard mix.prefersLatest else {
             let rank: Int = ranks.draw(using: &generator)
+            if let scrambledKeyCount { return Int(Self.scrambled(rank) % UInt(scrambledKeyCount)) }
             return isScattered ? rank * Self.scatter % ranks.count : rank
         }
         ranks.count = ledger.settledKeyCount
         return ranks.count - 1 - ranks.draw(using: &generator)
+    }
+
+    /// Returns YCSB's hash of a rank: the magnitude of FNV-1a over its eight bytes, taken as a signed number.
+    private static func scrambled(_ rank: Int) -> UInt {
+        var hash: Int = Int(bitPattern: 0xCBF2_9CE4_8422_2325 as UInt)
+        for byte in 0..<8 { hash = (hash ^ ((rank >> (8 * byte)) & 0xFF)) &* 1_099_511_628_211 }
+        return hash.magnitude
     }
 
     /// Returns the put that follows the read of a read-modify-write.
@@ -145,7 +158,7 @@ package struct RequestMaker {
         let key: ByteBuffer = key(of: request)
         if request.operation == .scan {
             let range: RangeRequest = RangeRequest(
-                prefix: ByteBuffer(string: Self.prefix), start: key, includesValues: true, limit: request.range.limit,
+                prefix: prefix, start: key, includesValues: true, limit: request.range.limit,
                 options: options)
             return KeyQuery.range(range).encode(into: &buffer)
         }
@@ -167,7 +180,7 @@ package struct RequestMaker {
     }
 
     /// Returns the key with a number.
-    package static func key(_ number: Int) -> ByteBuffer {
+    package static func key(_ number: Int, prefix: String) -> ByteBuffer {
         var key = ByteBuffer(string: prefix + "00000000")
         write(number, into: &key)
         return key
