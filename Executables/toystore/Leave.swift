@@ -114,7 +114,7 @@ struct Leave: Verb {
     /// Has the node that is asked leave, unless it is only restarted.
     private func leaveIfRemoved(on console: Console) async throws(CommandFailure) {
         // With several nodes, one that stays could answer in place of the one that goes.
-        guard try changing.cluster.endpoints(on: console).count == 1 else {
+        guard try await !changing.cluster.namesSeveralNodes(on: console) else {
             throw CommandFailure(.usage, "--when-removed is about one node: give only that one with --node.")
         }
         let status = try await changing.cluster.status(on: console)

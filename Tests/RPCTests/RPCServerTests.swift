@@ -285,11 +285,11 @@ import WireFormat
 
     @Test func `a name stands for all of its addresses`() async throws {
         let lookups = NameLookups { name in
-            let hosts = name == "all" ? ["10.0.0.2", "10.0.0.1", "10.0.0.2"] : []
+            let hosts = name == "all" ? ["10.0.0.2", "10.0.0.1", "10.0.0.2", "fe80::1%1"] : []
             return hosts.compactMap { try? SocketAddress(ipAddress: $0, port: 0) }
         }
         let endpoints = try await lookups.endpoints(of: Endpoint(host: "all", port: 7), within: .seconds(50))
-        #expect(endpoints.map(\.description) == ["10.0.0.2:7", "10.0.0.1:7"])
+        #expect(endpoints.map(\.description) == ["10.0.0.2:7", "10.0.0.1:7", "[fe80::1%1]:7"])
         await #expect(throws: ConnectionCloseReason.unknownHost("none")) {
             try await lookups.endpoints(of: Endpoint(host: "none", port: 7), within: .seconds(50))
         }

@@ -169,7 +169,7 @@ import Testing
                     guard fast.backupOperations.contains(where: isRenewal) else { return .busy }
                     return asked.last == .describe ? cluster(at: 1) : Self.emptySnapshot
                 }
-                let links = try await MemberLinks(through: client, of: fast.endpoints, timeout: .seconds(30))
+                let links = try await MemberLinks(through: client, timeout: .seconds(30))
                 var run = BackupRun(
                     links: links,
                     directory: try BackupDirectory(at: folder.path(), on: PosixFileSystem(), creating: true),
@@ -186,15 +186,17 @@ import Testing
         async throws
     {
         try await StoringNode.run { reporter in
-            try await withClient { other, client in
+            try await StoringNode.run { other in
+                let client = try ToystoreClient(nodes: other.endpoints + reporter.endpoints)
                 reporter.answerBackups { $0.last == .describe ? Self.cluster() : .done }
                 // The first description stands for one from the reporter, after which the client has changed its node.
                 other.answerBackups { $0.count == 1 ? Self.cluster() : StoringNode.cluster() }
                 let links = try await MemberLinks(
-                    through: client, of: other.endpoints + reporter.endpoints, timeout: .seconds(30))
+                    through: client, timeout: .seconds(30))
                 let response = await links.ask(
                     BackupRequest(.snapshot(1, .renew), to: links.cluster.reporter), in: links.cluster)
                 await links.close()
+                await client.close()
                 #expect(response == .done)
             }
         }
@@ -276,7 +278,7 @@ import Testing
                 default: .done
                 }
             }
-            let links = try await MemberLinks(through: client, of: node.endpoints, timeout: .seconds(30))
+            let links = try await MemberLinks(through: client, timeout: .seconds(30))
             var origin = links.cluster
             if !isSameCluster {
                 let clusterID = origin.configuration.clusterID + 1
@@ -348,7 +350,7 @@ import Testing
             node.fail(write: number, with: (failure, false))
             node.answerBackups { $0.last == .describe ? Self.cluster() : .done }
             var rewrite = Rewrite(prefix: ByteBuffer(), client: client, time: 1, console: .system)
-            rewrite.links = try await MemberLinks(through: client, of: node.endpoints, timeout: .seconds(30))
+            rewrite.links = try await MemberLinks(through: client, timeout: .seconds(30))
             try await rewrite.write([Self.cart])
             await rewrite.links?.close()
             guard case .merge(let entries, nil) = node.backupOperations.last else { throw CancellationError() }

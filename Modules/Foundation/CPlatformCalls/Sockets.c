@@ -44,6 +44,8 @@ void toystore_resolve(
     freeaddrinfo(list);
 }
 
+uint32_t toystore_zone(struct sockaddr_in6 address) { return address.sin6_scope_id; }
+
 size_t toystore_parse_address(const char *text, uint8_t *sixteen_bytes) {
     return inet_pton(AF_INET, text, sixteen_bytes) == 1 ? 4 : inet_pton(AF_INET6, text, sixteen_bytes) == 1 ? 16 : 0;
 }

@@ -30,7 +30,7 @@ package final class NameLookups: Sendable {
     private let state = Mutex(State())
     private let lookUp: @Sendable (String) -> [SocketAddress]
 
-    init(lookUp: @escaping @Sendable (String) -> [SocketAddress]) {
+    package init(lookUp: @escaping @Sendable (String) -> [SocketAddress]) {
         self.lookUp = lookUp
     }
 
@@ -55,7 +55,7 @@ package final class NameLookups: Sendable {
     package func endpoints(of endpoint: Endpoint, within timeout: Duration) async throws(ConnectionCloseReason)
         -> [Endpoint]
     {
-        if (try? SocketAddress(ipAddress: endpoint.host, port: 0)) != nil { return [endpoint] }
+        if endpoint.isAddress { return [endpoint] }
         let found: [SocketAddress]? = await withTaskGroup(of: [SocketAddress]?.self) { group in
             group.addTask { await self.addresses(of: endpoint.host) }
             group.addTask {
@@ -68,10 +68,20 @@ package final class NameLookups: Sendable {
         }
         guard let found else { throw .slowNameServer(for: endpoint.host) }
         var seen: Set<String> = []
-        let hosts: [String] = found.compactMap { Endpoint($0)?.host }.filter { seen.insert($0).inserted }
+        let hosts: [String] = found.compactMap(\.hostWithZone).filter { seen.insert($0).inserted }
         guard !hosts.isEmpty else { throw .unknownHost(endpoint.host) }
         return (hosts.count > Self.addressLimit ? hosts.shuffled() : hosts).prefix(Self.addressLimit).map {
             Endpoint(host: $0, port: endpoint.port)
+        }
+    }
+
+    /// Returns the endpoints of several hosts, in their order. A name that does not resolve in time has none.
+    package func endpoints(ofEach hosts: [Endpoint], within timeout: Duration) async -> [[Endpoint]] {
+        await withTaskGroup(of: (Int, [Endpoint]).self) { group in
+            for (index, host) in hosts.enumerated() {
+                group.addTask { (index, (try? await self.endpoints(of: host, within: timeout)) ?? []) }
+            }
+            return await group.reduce(into: hosts.map { _ in [] }) { $0[$1.0] = $1.1 }
         }
     }
 
@@ -132,6 +142,14 @@ package final class NameLookups: Sendable {
             }
         }
         return search.addresses
+    }
+}
+
+extension SocketAddress {
+    /// The IP address. A link-local one cannot be reached without its zone.
+    fileprivate var hostWithZone: String? {
+        guard case .v6(let own) = self, toystore_zone(own.address) != 0 else { return Endpoint(self)?.host }
+        return Endpoint(self).map { "\($0.host)%\(toystore_zone(own.address))" }
     }
 }
 

@@ -19,6 +19,8 @@ public struct PeerDialer: Sendable {
 
     /// Sets up TLS on each channel once it is connected; `nil` for plaintext.
     package var encryption: (any ChannelEncryption)?
+    /// The name for which TLS checks the certificate, if the dialer connects to one of that name's addresses.
+    package var hostName: String?
 
     /// Creates a dialer that introduces itself with `hello`.
     public init(

@@ -62,7 +62,8 @@ extension PeerDialer {
                 handshake.fail(ConnectionCloseReason.handshakeTimeout)
                 channel.close(promise: nil)
             }
-            encryption.encrypt(channel, to: endpoint.host).always { _ in timer.cancel() }.cascade(to: handshake)
+            encryption.encrypt(channel, to: hostName ?? endpoint.host).always { _ in timer.cancel() }.cascade(
+                to: handshake)
             return handshake.futureResult.flatMap { fallback in
                 guard let fallback else { return eventLoop.makeSucceededFuture((channel, [])) }
                 return openChannel(to: endpoint, on: eventLoop).map { ($0, fallback($0)) }

@@ -14,6 +14,10 @@ public struct ClientConfiguration: Sendable {
     public var credential = ByteBuffer()
     /// Whom the client trusts over TLS, or `nil` to connect in plaintext. It needs the package's trait `TLS`.
     public var tls: ClientTLS?
+    /// The name for which TLS checks the certificates of the given nodes, if they are addresses of that name.
+    var hostName: String?
+    /// What finds the addresses of the given names.
+    package var lookups: NameLookups = .shared
     /// The time limit of a request that does not set its own, from the call to the response, with all of its attempts.
     public var timeout = RequestOptions.standardTimeout
     /// How long to wait for a response after the deadline: 250 ms. The node's own timeout says more than silence does.

@@ -23,6 +23,9 @@ package final class NodeLink: Sendable {
         case closed
     }
 
+    /// Runs before each attempt to connect, and throws if the attempt must not be made.
+    package typealias Preparation = @Sendable () async throws(ConnectionCloseReason) -> Void
+
     private typealias Waiter = CheckedContinuation<Result<OpenConnection, Failure>, Never>
 
     private enum Phase {
@@ -45,6 +48,7 @@ package final class NodeLink: Sendable {
     let turnstile: Turnstile
     private let member: NodeID?
     private let dialer: PeerDialer
+    private let prepare: Preparation?
     private let eventLoop: any EventLoop
     let configuration: ClientConfiguration
     private let state = Mutex(State())
@@ -52,9 +56,10 @@ package final class NodeLink: Sendable {
     /// Creates a link. With a `member`, another node at the address counts as unreachable.
     package init(
         to endpoint: Endpoint, expecting member: NodeID? = nil, with dialer: PeerDialer, on eventLoop: any EventLoop,
-        configuration: ClientConfiguration
+        configuration: ClientConfiguration, prepare: Preparation? = nil
     ) {
         self.endpoint = endpoint
+        self.prepare = prepare
         self.member = member
         // A request's bytes count until its response arrives, so half of the connection's limit never fills its queue.
         turnstile = Turnstile(
@@ -150,6 +155,11 @@ package final class NodeLink: Sendable {
     private func connect() async {
         let result: Result<RPCClientConnection, Failure>
         do throws(RPCFailure) {
+            do throws(ConnectionCloseReason) {
+                try await prepare?()
+            } catch {
+                throw .notConnected(error)
+            }
             result = .success(
                 try await RPCClientConnection.connect(
                     to: endpoint, with: dialer, expecting: member, on: eventLoop, callLimit: configuration.requestLimit)

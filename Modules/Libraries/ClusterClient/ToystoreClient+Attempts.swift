@@ -104,10 +104,11 @@ extension ToystoreClient {
     private func retry(
         _ question: Question, after failure: ClientFailure, at node: Destination, _ attempts: inout Attempts
     ) -> Attempts.Attempt? {
-        let attempt = state.withLock {
-            attempts.failed(node, with: failure, timeLeft: question.timeLeft, budget: &$0.budget)
+        let attempt = state.withLock { state in
+            if node.member == nil { attempts.add(state.router.nodes(of: node.host)) }
+            return attempts.failed(node, with: failure, timeLeft: question.timeLeft, budget: &state.budget)
         }
-        if attempt != nil { metrics?.countRetry() }
+        if attempt != nil, failure != .unreachable([]) { metrics?.countRetry() }
         return attempt
     }
 
@@ -132,6 +133,9 @@ extension ToystoreClient {
             if question.isLongPoll, !error.endsFeed { state.withLock { $0.router.endPoll(of: node, isServed: false) } }
             switch error {
             case .unreachable where state.withLock({ $0.isClosed }): return .failure(.closed)
+            case .unreachable where node.member == nil && !state.withLock({ $0.router.knows(node) }):
+                // No node has failed: the addresses that a name has now take this one's place.
+                return .failure(.unreachable([]))
             case .unreachable, .noAnswer(_, .connectionLost): state.withLock { $0.router.failed(node, at: .now) }
             default: break
             }

@@ -33,8 +33,7 @@ extension ToystoreClient: Service {
                 for node in state.withLock({ $0.router.beginProbes(at: .now) }) {
                     group.addTask { await self.probe(node) }
                 }
-                for link in state.withLock({ $0.retiredLinks }) where link.turnstile.isIdle {
-                    state.withLock { $0.retiredLinks.removeAll { $0 === link } }
+                for link in state.withLock({ $0.takeIdleLinks() }) {
                     group.addTask { await link.close() }
                 }
                 try? await Task.sleep(for: min(configuration.silenceLimit / 4, Self.longestTick))
@@ -71,12 +70,6 @@ extension ToystoreClient: Service {
     }
 
     private func adopt(_ table: RoutingTable) {
-        state.withLock { state in
-            let former = state.router.adopt(table, at: .now)
-            for member in former {
-                if let link = state.links.removeValue(forKey: member) { state.retiredLinks.append(link) }
-                if let link = state.pollLinks.removeValue(forKey: member) { state.retiredLinks.append(link) }
-            }
-        }
+        state.withLock { $0.retireLinks(to: $0.router.adopt(table, at: .now)) }
     }
 }

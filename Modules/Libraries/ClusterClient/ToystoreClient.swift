@@ -28,10 +28,26 @@ public final class ToystoreClient: Sendable {
         var links: [Destination: NodeLink] = [:]
         /// The links for long polls, which would otherwise take the room of other requests for many seconds.
         var pollLinks: [Destination: NodeLink] = [:]
-        /// The links to former members, until their requests have ended.
+        /// The links to former members and to former addresses of names, until their requests have ended.
         var retiredLinks: [NodeLink] = []
+        /// When each given name was last looked up.
+        var lookupTimes: [Endpoint: Instant] = [:]
         var isRunning = false
         var isClosed = false
+
+        mutating func retireLinks(to nodes: [Destination]) {
+            for node in nodes {
+                if let link = links.removeValue(forKey: node) { retiredLinks.append(link) }
+                if let link = pollLinks.removeValue(forKey: node) { retiredLinks.append(link) }
+            }
+        }
+
+        /// Removes the retired links without requests, and returns them to be closed.
+        mutating func takeIdleLinks() -> [NodeLink] {
+            let idle: [NodeLink] = retiredLinks.filter(\.turnstile.isIdle)
+            retiredLinks.removeAll { link in idle.contains { $0 === link } }
+            return idle
+        }
     }
 
     /// The shortest time after which a read is hedged, in nanoseconds.
@@ -44,7 +60,8 @@ public final class ToystoreClient: Sendable {
     private let dialer: PeerDialer
     private let group: any EventLoopGroup
 
-    /// Creates a client of the cluster that these nodes belong to. It does not connect yet.
+    /// Creates a client of the cluster that these nodes belong to. It does not connect yet. A name stands for all of
+    /// its addresses.
     ///
     /// Throws `invalid` if there is no node, or if a value of the configuration is out of its range.
     public init(
@@ -114,13 +131,21 @@ public final class ToystoreClient: Sendable {
         Instant.now.advanced(by: timeout ?? configuration.timeout)
     }
 
-    /// Returns the link to a node, or `nil` if the client is closed or the node is not a member any more.
+    /// Returns the link to a node, or `nil` if the client is closed, or the node is neither a member nor given any
+    /// more.
     func link(to node: Destination, forPolls: Bool = false, in state: inout State) -> NodeLink? {
         guard !state.isClosed else { return nil }
         if let link = forPolls ? state.pollLinks[node] : state.links[node] { return link }
-        guard node.member == nil || state.router.members.contains(node) else { return nil }
+        guard state.router.knows(node) else { return nil }
+        var dialer: PeerDialer = dialer
+        dialer.hostName = node.name ?? configuration.hostName
+        var prepare: NodeLink.Preparation?
+        if node.member == nil, !node.host.isAddress {
+            prepare = { [weak self] () async throws(ConnectionCloseReason) in try await self?.lookUp(nameOf: node) }
+        }
         let link = NodeLink(
-            to: node.endpoint, expecting: node.member, with: dialer, on: group.next(), configuration: configuration)
+            to: node.endpoint, expecting: node.member, with: dialer, on: group.next(), configuration: configuration,
+            prepare: prepare)
         if forPolls { state.pollLinks[node] = link } else { state.links[node] = link }
         return link
     }

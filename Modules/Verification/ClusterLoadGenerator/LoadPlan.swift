@@ -35,6 +35,8 @@ package struct LoadPlan: Sendable {
 
     /// The nodes. Connections are distributed among them in turn.
     package var targets: [Endpoint]
+    /// The name that each of the targets is an address of, if any. TLS checks certificates for it.
+    private(set) var hostNames: [Endpoint: String] = [:]
     /// The table by which each request goes to its key's first owner, in place of the targets; `nil` for any target.
     package var routes: RoutingTable?
     /// The zones to whose members the routes lead; `nil` for all (``LoadRun/zones(ofTargetsOf:)``).
@@ -83,6 +85,20 @@ package struct LoadPlan: Sendable {
     package var routedMembers: [Int] {
         guard let routes else { return [] }
         return routes.nodes.indices.filter { zones?.contains(routes.zones[$0]) ?? true }
+    }
+
+    /// Returns the plan with the addresses of each name that stands for several machines. Other names stay, so that a
+    /// connection finds the IP version on which its node listens.
+    func resolvingNames() async -> LoadPlan {
+        let found: [[Endpoint]] = await NameLookups.shared.endpoints(
+            ofEach: targets, within: RPCConfiguration().connectTimeout)
+        var plan: LoadPlan = self
+        plan.targets = []
+        for (target, addresses) in zip(targets, found.map(\.oneForEachMachine)) {
+            plan.targets += addresses.count > 1 ? addresses : [target]
+            for address in addresses { plan.hostNames[address] = target.host }
+        }
+        return plan
     }
 
     /// The number of connections that are opened. With routes, each loop has equally many to each member.

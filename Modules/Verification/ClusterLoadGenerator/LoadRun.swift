@@ -37,6 +37,7 @@ package final class LoadRun: Sendable {
     /// Connects to every target. Throws the first failure.
     package static func open(_ plan: LoadPlan, logger: Logger) async throws(LoadFailure) -> LoadRun {
         if let failure = plan.failure { throw failure }
+        let plan: LoadPlan = await plan.resolvingNames()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: plan.threads)
         let ledger: WriteLedger = WriteLedger(keys: plan.keys, valueByteCount: plan.valueByteCount)
         var workers: [NIOLoopBound<LoadWorker>] = []

@@ -94,7 +94,9 @@ final class LoadWorker {
     /// Opens this worker's share of the connections. With routes, one is enough, because a member may be down.
     func connect(with dialer: PeerDialer, logger: Logger) -> EventLoopFuture<Void> {
         pool = LoadConnections(plan, index: index) {
-            LoadConnection(to: $0, with: dialer, inFlightLimit: $1, worker: self, logger: logger)
+            var dialer: PeerDialer = dialer
+            if plan.routes == nil { dialer.hostName = plan.hostNames[$0] }
+            return LoadConnection(to: $0, with: dialer, inFlightLimit: $1, worker: self, logger: logger)
         }
         let openings: [EventLoopFuture<Void>] = connections.map { connection in
             let opening = eventLoop.makePromise(of: Void.self)

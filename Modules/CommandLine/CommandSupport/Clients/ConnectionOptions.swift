@@ -82,6 +82,14 @@ package struct ConnectionOptions: ParsableArguments {
         }
     }
 
+    /// Returns whether the options stand for more than one node, as a list does, or a name of several machines.
+    package func namesSeveralNodes(on console: Console) async throws(CommandFailure) -> Bool {
+        let hosts: [Endpoint] = try endpoints(on: console)
+        guard hosts.count == 1 else { return true }
+        let limit: Duration = timeout ?? ClientConfiguration().timeout
+        return await NameLookups.shared.endpoints(ofEach: hosts, within: limit)[0].oneForEachMachine.count > 1
+    }
+
     /// Returns the nodes to contact, in the order in which they are tried.
     package func endpoints(on console: Console) throws(CommandFailure) -> [Endpoint] {
         let named = node.isEmpty ? console.environment["TOYSTORE_NODE"].map(Self.list) ?? [] : node.flatMap(Self.list)

@@ -19,21 +19,20 @@ package final class MemberLinks: Sendable {
     /// The cluster when the command began.
     package let cluster: ClusterDescription
     package let timeout: Duration
-    /// The address at which `--node` names the member that has described the cluster.
-    private let reporterEndpoint: Endpoint?
+    /// The client of the address at which `--node` names the member that has described the cluster.
+    private let reporterClient: ToystoreClient?
     private let clients = Mutex<[Endpoint: ToystoreClient]>([:])
     /// The members that have denied their last request.
     private let denials = Mutex<[NodeID: ClientFailure]>([:])
 
-    /// Gets the description of the cluster through `contact`, which is the client of `nodes`.
-    init(through contact: ToystoreClient, of nodes: [Endpoint], timeout: Duration) async throws(ClientFailure) {
+    /// Gets the description of the cluster through `contact`.
+    init(through contact: ToystoreClient, timeout: Duration) async throws(ClientFailure) {
         self.contact = contact
         self.timeout = timeout
         cluster = try await Self.describe(through: contact, timeout: timeout)
         // A client of several nodes changes between them, so it cannot carry the requests for one.
-        reporterEndpoint =
-            nodes.count == 1
-            ? nodes[0] : await Self.find(cluster.reporter, among: nodes, contact.configuration, timeout: timeout)
+        let given: [ToystoreClient] = try contact.clientsOfGivenAddresses()
+        reporterClient = given.count == 1 ? given[0] : await Self.find(cluster.reporter, among: given, timeout: timeout)
     }
 
     /// Returns the cluster as it is now.
@@ -96,12 +95,13 @@ package final class MemberLinks: Sendable {
     }
 
     func close() async {
+        await reporterClient?.close()
         for client in clients.withLock({ Array($0.values) }) { await client.close() }
     }
 
     package func client(of member: NodeID, in cluster: ClusterDescription) throws(ClientFailure) -> ToystoreClient {
-        let given: Endpoint? = member == self.cluster.reporter ? reporterEndpoint : nil
-        guard let endpoint = given ?? cluster.membership[member]?.endpoint else { return contact }
+        if member == self.cluster.reporter, let reporterClient { return reporterClient }
+        guard let endpoint = cluster.membership[member]?.endpoint else { return contact }
         if let client = clients.withLock({ $0[endpoint] }) { return client }
         // A client connects with its first request, so one that loses a race here needs no closing.
         let client = try ToystoreClient(nodes: [endpoint], configuration: contact.configuration)
@@ -112,25 +112,22 @@ package final class MemberLinks: Sendable {
         }
     }
 
-    /// Returns the one of some nodes that answers as a member, if any does.
+    /// Returns the one of some clients whose node answers as a member, if any does. Closes the others.
     private static func find(
-        _ member: NodeID, among nodes: [Endpoint], _ configuration: ClientConfiguration, timeout: Duration
-    ) async -> Endpoint? {
-        await withTaskGroup(of: Endpoint?.self) { group in
-            for node in nodes {
+        _ member: NodeID, among clients: [ToystoreClient], timeout: Duration
+    ) async -> ToystoreClient? {
+        let found: ToystoreClient? = await withTaskGroup(of: ToystoreClient?.self) { group in
+            for client in clients {
                 group.addTask {
-                    guard let client = try? ToystoreClient(nodes: [node], configuration: configuration) else {
-                        return nil
-                    }
-                    let reporter: NodeID? = try? await describe(through: client, timeout: timeout).reporter
-                    await client.close()
-                    return reporter == member ? node : nil
+                    (try? await describe(through: client, timeout: timeout).reporter) == member ? client : nil
                 }
             }
             defer { group.cancelAll() }
-            for await case let node? in group { return node }
+            for await case let client? in group { return client }
             return nil
         }
+        for client in clients where client !== found { await client.close() }
+        return found
     }
 
     /// Returns the cluster of a client's nodes.
@@ -174,11 +171,10 @@ extension ConnectionOptions {
     package func withMembers<Value>(
         on console: Console, to purpose: String, _ body: (MemberLinks) async throws -> Value
     ) async throws(CommandFailure) -> Value {
-        let nodes: [Endpoint] = try endpoints(on: console)
         let result = try await withClient(on: console, to: purpose, unanswered: "Try again, or use another --node.") {
             (client) async throws(ClientFailure) -> Result<Value, any Error> in
             let links: MemberLinks = try await MemberLinks(
-                through: client, of: nodes, timeout: timeout ?? MemberLinks.standardTimeout)
+                through: client, timeout: timeout ?? MemberLinks.standardTimeout)
             let result: Result<Value, any Error>
             do {
                 result = .success(try await body(links))

@@ -29,8 +29,11 @@ package struct Attempts: Sendable {
 
     /// The most attempts of one request that the budget pays for.
     private static let paidLimit = 2
+    /// The most nodes that share the time. With the many addresses of a name, no share would suffice for a handshake.
+    private static let shareLimit: Int = 8
 
     private let repetition: Repetition
+    private var route: [Destination]
     private var waiting: ArraySlice<Destination>
     /// The number of nodes at the beginning of the route that are in the client's zone.
     private let nearCount: Int
@@ -43,6 +46,7 @@ package struct Attempts: Sendable {
 
     package init(route: [Destination], nearCount: Int = 0, repetition: Repetition) {
         self.nearCount = nearCount
+        self.route = route
         waiting = route[...]
         self.repetition = repetition
     }
@@ -57,7 +61,14 @@ package struct Attempts: Sendable {
 
     /// Returns an attempt at the next node, or `nil` if there is none.
     package mutating func next() -> Attempt? {
-        waiting.popFirst().map { Attempt(node: $0, pause: .zero, nodesLeft: waiting.count + 1) }
+        waiting.popFirst().map { Attempt(node: $0, pause: .zero, nodesLeft: min(waiting.count + 1, Self.shareLimit)) }
+    }
+
+    /// Puts the addresses of a name next, except those that the route has already.
+    package mutating func add(_ addresses: [Destination]) {
+        let added: [Destination] = addresses.filter { node in !route.contains { $0.endpoint == node.endpoint } }
+        route += added
+        waiting.insert(contentsOf: added, at: waiting.startIndex)
     }
 
     /// Returns the attempt to make beside those in flight, which are slow.

@@ -21,7 +21,8 @@ package struct Router: Sendable {
     /// The number of members that are tried after the given nodes, if there is no responsive replica.
     private static let substituteLimit = 3
 
-    package let given: [Destination]
+    /// The nodes that the program has given. Once a name has been looked up, its addresses have its place.
+    package private(set) var given: [Destination]
     /// The members, in the order of the table.
     package private(set) var members: [Destination] = []
     private let zone: String?
@@ -47,6 +48,35 @@ package struct Router: Sendable {
         self.zone = zone
         self.silenceLimit = silenceLimit.nanoseconds
         self.refreshInterval = refreshInterval.nanoseconds
+    }
+
+    // MARK: - Names
+
+    /// Returns whether a node is one of the given nodes or of the members.
+    package func knows(_ node: Destination) -> Bool { health[node] != nil }
+
+    /// Returns the nodes for which a given endpoint stands.
+    package func nodes(of host: Endpoint) -> [Destination] { given.filter { $0.host == host } }
+
+    /// Lets a given name stand for these addresses, of which there is at least one. Returns the nodes that are no
+    /// longer given. The others keep their order, so that a name server which rotates its answers moves no requests.
+    @discardableResult
+    package mutating func resolve(_ name: Endpoint, to addresses: [Endpoint]) -> [Destination] {
+        guard let place = given.firstIndex(where: { $0.host == name }) else { return [] }
+        let earlier: [Destination] = nodes(of: name)
+        let found: [Destination] = addresses.map { Destination($0, name: name.host) }
+        let former: [Destination] = earlier.filter { !found.contains($0) }
+        let added: [Destination] = found.filter { !earlier.contains($0) }
+        for node in former { health[node] = nil }
+        for node in added { health[node] = NodeHealth(isPresumedUp: true) }
+        given.replaceSubrange(place..<place + earlier.count, with: earlier.filter(found.contains) + added)
+        forgetFeedFailuresOfFormerNodes()
+        return former
+    }
+
+    private mutating func forgetFeedFailuresOfFormerNodes() {
+        let nodes: [Destination] = given + members
+        feedFailures.removeAll { endpoint in !nodes.contains { $0.endpoint == endpoint } }
     }
 
     // MARK: - Requests
@@ -196,7 +226,7 @@ package struct Router: Sendable {
         (self.table, members) = (table, next)
         near = zip(next, table.zones).filter { $1 == zone }.map(\.0)
         _ = near.partition { member in !given.contains { $0.endpoint == member.endpoint } }
-        feedFailures.removeAll { endpoint in !(given + next).contains { $0.endpoint == endpoint } }
+        forgetFeedFailuresOfFormerNodes()
         return former
     }
 }
