@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # runs: release
 # Four hosts, each a network namespace, have one name for all. The resolver of each gives its own address first. Nodes
-# form a cluster by that name, and a later one joins it. With SEEKER, so do three programs that use GossipNetwork.
+# form a cluster by that name, and a later one joins it. They find each other at new addresses. With SEEKER, three
+# programs that use GossipNetwork form a group instead.
 # shellcheck source=Tests/BlackBox/lib/namespace.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
@@ -41,13 +42,26 @@ fi
 
 # start_node INDEX OPTION…
 start_node() {
-    on "$1" "$node_program" --name "n$1" --host "10.77.0.$1" --insecure --seed all.test --data-dir "$folder/n$1" \
-        "${@:2}" >"$folder/n$1.log" 2>&1 </dev/null &
+    : >"$folder/n$1.log"
+    on "$1" "$node_program" --name "n$1" --insecure --seed all.test --data-dir "$folder/n$1" \
+        "${@:2}" >>"$folder/n$1.log" 2>&1 </dev/null &
     started+=("$!")
 }
-for index in 1 2 3; do start_node "$index" --expect 3; done
+for index in 1 2 3; do start_node "$index" --host "10.77.0.$index" --expect 3; done
 for index in 1 2 3; do says "n$index" '^ready ' 60; done
 start_node 4
-says n4 '^ready ' 60
+says n4 '^ready .*rpc=10.77.0.4:' 60
 eventually bash -c "'${node_program%-node}' status --node 10.77.0.1 | grep -w n4"
-echo "nodes form a cluster by one name, and another joins it"
+echo "nodes form a cluster by one name, and another joins it, at the address by which it reaches them"
+
+# The name has only the addresses of the nodes that run, so the first one's seed is itself.
+kill_now "${started[@]}"
+: >"$folder/hosts"
+for index in 1 2 3 4; do
+    (on "$index" sh -c "ip address flush dev eth0 && ip address add 10.77.0.1$index/24 dev eth0") || exit 1
+    echo "10.77.0.1$index all.test" >>"$folder/hosts"
+    start_node "$index" --host "10.77.0.1$index"
+    says "n$index" 'the store is open' 60
+done
+eventually "${node_program%-node}" status --check --node 10.77.0.11
+echo "the members find each other at new addresses"

@@ -86,6 +86,26 @@ says manager '^STATUS=.*until an operator admits it' 60
 eventually awk '/^READY=1$/ { count++ } END { exit count < 2 }' "$folder/manager.log"
 kill_now "$pid"
 
+# waits_for_operator PATTERN OPTION…: fails unless a new node tells systemd why it waits, and lets its unit start.
+waits_for_operator() {
+    new_port
+    NOTIFY_SOCKET=$folder/notify start waiting --port "$port" --data-dir "$folder/waiting$port" "${@:2}"
+    says manager "^STATUS=.*$1" 60
+    eventually awk "/^STATUS=.*$1/ { waits = 1 } waits && /^READY=1\$/ { starts = 1 } END { exit !starts }" "$folder/manager.log"
+    kill_now "$pid"
+}
+waits_for_operator 'not more than half of the 6 replicas' --expect 3 --replicas 6
+# With two of three members down, the third may lack acknowledged writes.
+members=()
+for name in lost down; do
+    new_port
+    start "$name" --port "$port" --data-dir "$folder/$name" --seed "$seed"
+    members+=("$pid")
+    says "$name" '^ready ' 120
+done
+kill_now "${members[@]}"
+waits_for_operator 'does not take the place of lost yet' --seed "$seed" --replace lost
+
 pid=$first
 kill -TERM "$pid"
 says manager '^STOPPING=1$' 30

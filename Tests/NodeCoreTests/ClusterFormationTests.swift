@@ -141,6 +141,15 @@ struct ClusterFormationTests {
         #expect(alone.contains("knows no other") && alone.contains("--expect"))
     }
 
+    @Test func `a node has to expect more than half of its seeds and of the replicas`() throws {
+        #expect(machine(1).objection(withSeeds: 5) == nil)
+        #expect(machine(1).objection(withSeeds: 6)?.contains("half of the 6 addresses of its seeds") == true)
+        let sites = ClusterFormation(
+            expected: 3, configuration: try #require(RingConfiguration(partitions: 8, replicas: 6)), member: member(1),
+            record: FormationRecord(node: member(1).id), seed: 1)
+        #expect(sites.objection(withSeeds: 3)?.contains("half of the 6 replicas") == true)
+    }
+
     // MARK: - Simulation
 
     struct Case: Sendable {

@@ -33,6 +33,27 @@ import Testing
         #expect([lapsed, claim] == [ForeignClaim(), ForeignClaim()])
     }
 
+    @Test func `only a restarted node whose cluster has members of its own serves at a claimed address`() {
+        let node: Member = Self.member(4, port: 1)
+        func claim(beside ports: [UInt16], isRestart: Bool) -> ForeignClaim {
+            var claim = ForeignClaim()
+            claim.noteCall(
+                of: current.id, in: Membership([current, peer]),
+                own: Membership([node] + ports.map { Self.member(10 + UInt64($0), port: $0) }),
+                restarted: isRestart ? node.id : nil, at: .zero)
+            return claim
+        }
+        let refusing: [ForeignClaim] = [
+            claim(beside: [], isRestart: true), claim(beside: [2], isRestart: true),
+            claim(beside: [3], isRestart: false),
+        ]
+        #expect(refusing.allSatisfy { $0.explanation != nil && $0.note == nil })
+        var serving: ForeignClaim = claim(beside: [3], isRestart: true)
+        #expect(serving.explanation == nil && serving.lasting == nil && serving.note?.contains("member n1") == true)
+        serving.expire(at: Instant.zero.advanced(by: .seconds(60)))
+        #expect(serving == ForeignClaim())
+    }
+
     @Test func `the claim of a cluster with further members outlasts its calls and an eviction`() {
         let own = Membership([Self.member(4, port: 1)])
         var other = Membership([current, peer])

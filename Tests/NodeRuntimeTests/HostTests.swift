@@ -1,5 +1,7 @@
 import Gossip
+import NIOCore
 import NodeCore
+import RPC
 import StateMachines
 import Storage
 import Testing
@@ -70,10 +72,35 @@ import Testing
         #expect(OwnAddress.choose(among: ["fd00::2"], boundTo: "0.0.0.0") == nil)
     }
 
-    @Test func `the gossip reaches seeds whose names are longer than its addresses`() {
+    private func state(_ members: KeyValuePairs<String, GossipMember.Status>) throws -> GossipState {
+        let updates: [GossipUpdate] = try members.enumerated().map { index, member in
+            let address: GossipAddress = try #require(GossipAddress(host: member.key, port: 7400))
+            let id: NodeID = NodeID(high: 1, low: UInt64(index))
+            return GossipUpdate(
+                try #require(GossipMember(id: id, address: address, incarnation: 1, status: member.value)))
+        }
+        return GossipState(cluster: ClusterTag(rawValue: 1), sender: NodeID(high: 1, low: 0), members: updates)
+    }
+
+    @Test func `the gossip reaches seeds whose names are longer than its addresses`() async throws {
         let long = String(repeating: "n", count: GossipAddress.hostByteLimit)
-        let endpoints = ["a", long, long + ".a", long + ".b"].map { Endpoint(host: $0, port: 7400) }
-        let seeds = GossipSeeds(endpoints)
-        #expect(seeds.addresses.map(seeds.endpoint) == endpoints)
+        let names: [String] = ["a", long, long + ".a", long + ".b"]
+        let seeds = GossipSeeds(names.map { Endpoint(host: $0, port: 7400) })
+        let lookups = NameLookups { name in
+            names.firstIndex(of: name).flatMap { try? [SocketAddress(ipAddress: "10.0.0.\($0)", port: 0)] } ?? []
+        }
+        var reached: [Endpoint] = []
+        for address in seeds.addresses {
+            reached += try await seeds.endpoints(of: address, for: state([:]), with: lookups)
+        }
+        #expect(reached == names.indices.map { Endpoint(host: "10.0.0.\($0)", port: 7400) })
+    }
+
+    @Test func `the gossip asks the addresses of a name at which it knows no living member`() async throws {
+        let seeds = GossipSeeds([Endpoint(host: "all")])
+        let lookups = NameLookups { _ in (1...4).compactMap { try? SocketAddress(ipAddress: "10.0.0.\($0)", port: 0) } }
+        let known: GossipState = try state(["10.0.0.1": .alive, "10.0.0.2": .alive, "10.0.0.3": .suspect])
+        let asked: [Endpoint] = try await seeds.endpoints(of: seeds.addresses[0], for: known, with: lookups)
+        #expect(asked.map(\.host).sorted() == ["10.0.0.3", "10.0.0.4"])
     }
 }

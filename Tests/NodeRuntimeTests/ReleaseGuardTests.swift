@@ -112,3 +112,7 @@ struct ReleaseGuardTests {
         await cluster.stop()
     }
 }
+
+extension SeedReport.Finding {
+    fileprivate var isConfirmed: Bool { if case .member(_, isStarting: false) = self { true } else { false } }
+}

@@ -26,6 +26,19 @@ struct SeedWatchTests {
         #expect(relevant(["::1": .silent("first"), "127.0.0.1": .silent("last")]) == [.silent("last")])
     }
 
+    @Test func `a node with several addresses counts once among the seeds, and each silent address as one`() {
+        func seed(_ nodes: KeyValuePairs<String, UInt64?>) -> InquiryClient.SeedAnswers {
+            InquiryClient.SeedAnswers(
+                seed: Endpoint(host: "name"), addresses: nodes.map { Endpoint(host: $0.key) },
+                answers: nodes.map {
+                    InquiryClient.Answer(finding: .new, node: $0.value.map { NodeID(high: 1, low: $0) })
+                })
+        }
+        #expect(InquiryClient.nodeCount(of: [seed(["10.0.0.1": 1, "10.0.1.1": 1, "10.0.0.2": nil])]) == 2)
+        #expect(InquiryClient.nodeCount(of: [seed(["::1": nil, "127.0.0.1": nil]), seed(["127.0.0.1": nil])]) == 1)
+        #expect(InquiryClient.nodeCount(of: [seed(["fd00::1": nil, "fd00::2": nil]), seed(["10.0.0.3": nil])]) == 3)
+    }
+
     @Test(
         "They are contacted until they answer, and a seed of another cluster is logged as an error",
         .timeLimit(.minutes(1)))

@@ -160,7 +160,9 @@ private struct NodeProcess: Service {
     /// The node's configuration, with the subscribers that the process adds to its observations.
     private var observedServer: ServerConfiguration {
         var server = configuration.server
-        server.observers.append { [events, report = SystemdReport(logger: log.logger)] observation in
+        let report: SystemdReport = SystemdReport(logger: log.logger)
+        server.onOperatorNeeded = { report.note(awaitingOperator: $0) }
+        server.observers.append { [events] observation in
             switch observation {
             case .node(.control(let control)): events.observe(control)
             case .start(.waiting(let obstacle)): report.note(obstacle)

@@ -17,26 +17,30 @@ struct SystemdReport {
         SystemdNotification.status(text).send(logger: logger)
     }
 
-    /// Reports why a node does not serve, until it does or the task is cancelled.
-    ///
-    /// A node that waits for its admission, or has left, will not serve unless an operator acts. Its unit counts as
-    /// started, so that `systemctl start` returns, and units that are ordered after it can start.
+    /// Reports that a node will not serve unless an operator acts. Its unit counts as started, so that
+    /// `systemctl start` returns, and units that are ordered after it can start.
+    func note(awaitingOperator reason: String) {
+        SystemdNotification.status(reason).send(logger: logger)
+        SystemdNotification.ready.send(logger: logger)
+    }
+
+    /// Reports why a node is not ready whenever that changes, until the task is cancelled.
     func follow(_ server: NodeServer) async {
         guard SystemdNotification.isExpected, !Task.isCancelled else { return }
-        var (reported, hasStarted) = ("", false)
+        var (reported, hasStarted): (String?, Bool) = (nil, false)
         repeat {
             let readiness = await withCheckedContinuation { (done: CheckedContinuation<Readiness, Never>) in
                 server.service.readiness { done.resume(returning: $0) }
             }
-            guard case .notReady(let reason) = readiness else {
-                return SystemdNotification.status("").send(logger: logger)
-            }
-            if reason != reported { SystemdNotification.status(reason).send(logger: logger) }
-            reported = reason
+            let reason: String = if case .notReady(let reason) = readiness { reason } else { "" }
+            if reason.isEmpty { hasStarted = true }
             if !hasStarted, await server.awaitsOperator() {
                 hasStarted = true
-                SystemdNotification.ready.send(logger: logger)
+                note(awaitingOperator: reason)
+            } else if reason != reported {
+                SystemdNotification.status(reason).send(logger: logger)
             }
+            reported = reason
         } while (try? await Task.sleep(for: .seconds(1))) != nil
     }
 }

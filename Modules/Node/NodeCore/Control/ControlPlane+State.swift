@@ -64,6 +64,10 @@ extension ControlPlane {
         report.downtime(of: member, at: now)
     }
 
+    /// Whether a node that does not serve will stay so unless an operator acts: it is not admitted, has left, or needs
+    /// members that are down or data that is damaged.
+    package var awaitsOperator: Bool { condition.awaitsOperator }
+
     /// What an operator should know about the membership, in a sentence each: too few copies or zones, and changes that
     /// do not take effect. Empty in a healthy cluster.
     public var notes: [String] { report.notes }

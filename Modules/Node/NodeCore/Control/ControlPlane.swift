@@ -206,11 +206,15 @@ public final class ControlPlane: StateMachine {
     }
 
     /// Handles the membership of a node that has probed this node's address for the member `target`.
+    /// `isRestart` tells whether this node has started with the data of a member.
     package func noteCall(
-        of target: NodeID, in exchange: MembershipExchange, at now: Instant, into effects: inout Effects<ControlEffect>
+        of target: NodeID, in exchange: MembershipExchange, isRestart: Bool, at now: Instant,
+        into effects: inout Effects<ControlEffect>
     ) {
         guard exchange.configuration != cluster.configuration.ring, !exchange.membership.records.isEmpty else { return }
-        cluster.foreignClaim.noteCall(of: target, in: exchange.membership, own: cluster.membership, at: now)
+        cluster.foreignClaim.noteCall(
+            of: target, in: exchange.membership, own: cluster.membership, restarted: isRestart ? cluster.own : nil,
+            at: now)
         settle(at: now, into: &effects)
     }
 

@@ -3,12 +3,31 @@ public import StateMachines
 import WireFormat
 
 extension ClusterFormation {
+    /// Returns why this node must not take part if its seeds stand for so many nodes, and what to do; `nil` if it may.
+    ///
+    /// Two groups of the expected size create two clusters if they cannot reach each other. The seeds and the number of
+    /// replicas both show how many nodes there are at least.
+    package func objection(withSeeds seedCount: Int) -> String? {
+        let least: Int = max(seedCount, configuration.replicas)
+        guard 2 * expected <= least else { return nil }
+        let counted: String = seedCount == least ? "addresses of its seeds" : "replicas"
+        return "this node does not create a cluster, because --expect \(expected) is not more than half of the "
+            + "\(least) \(counted), so two clusters could form: start all new nodes with their number as --expect, "
+            + "at least \(least / 2 + 1); if the cluster exists already, this node joins once a member answers as a seed"
+    }
+
+    /// Returns which active node has other parameters, and what to do; `nil` if there is none.
+    package func disagreement(at now: Instant) -> String? {
+        guard let other = peers.first(where: { isActive($0, at: now) && !hasSameParameters($0.note) })?.note else {
+            return nil
+        }
+        return
+            "\(NewNode(other.member)) is configured to form a cluster of \(describe(other)), and this node one of \(describe(note(at: now))): give all of them the same --expect, --partitions, --replicas and --hash"
+    }
+
     /// Returns a sentence for the log: what this node is waiting for, and what to do about it.
     public func obstacle(at now: Instant) -> String {
-        if let other = peers.first(where: { isActive($0, at: now) && !hasSameParameters($0.note) })?.note {
-            return
-                "\(NewNode(other.member)) is configured to form a cluster of \(describe(other)), and this node one of \(describe(note(at: now))): give all of them the same --expect, --partitions, --replicas and --hash"
-        }
+        if let disagreement = disagreement(at: now) { return disagreement }
         let notes = activeNotes(at: now)
         if let promise = record.promise {
             if promise.id != record.node, !notes.contains(where: { $0.member.id == promise.id }) {

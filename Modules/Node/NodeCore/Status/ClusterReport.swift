@@ -91,7 +91,8 @@ struct ClusterReport {
         let sites: SiteSurvey = SiteSurvey(cluster)
         // The obstacle would suggest to remove the members of a site that is only cut off.
         let obstacle: String? = sites.cut.isEmpty ? evictionObstacle?.description : nil
-        return [absence, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
+        let address: String? = cluster.foreignClaim.note.map { "\(cluster.ownRecord?.name ?? "") \($0)" }
+        return [absence, address, redundancy].compactMap(\.self) + membership.conflicts.map(membership.explain)
             + [obstacle, lateHandover].compactMap(\.self)
             + cluster.names(of: view.distances.far.filter { !sites.isFarWithItsSite($0) }).map {
                 "\($0) is far from most members: it keeps its copies, but is the last to coordinate requests"

@@ -33,6 +33,14 @@ struct NodeCondition {
         acceptsWrites && cluster.isInRing && !cluster.isNew && !machines.generations.isRevalidating
     }
 
+    var awaitsOperator: Bool {
+        let generations = machines.generations
+        let lacksMembers: Bool = generations.awaited.contains { cluster.reachability.unreachable.contains($0) }
+        return !cluster.isInRing || cluster.ownRecord?.effectiveState == .waiting || !awaitedHolders.isEmpty
+            || machines.inbound.progress.partitionsDamaged > 0
+            || generations.isRevalidating && (lacksMembers || generations.isStoreFailing)
+    }
+
     /// The number of partitions in which this node does not vote.
     var catchingUpCount: Int { cluster.view.hasAtomicOperations ? machines.catchUp.doubted.count : 0 }
 

@@ -1,16 +1,19 @@
+import Logging
 import NodeCore
 import Storage
 import Synchronization
 
 /// Shows the control plane's `ForeignClaim` to the gate, and keeps it in the data directory if it lasts.
 final class ClaimKeeper: Sendable {
+    /// Whether the node has started with the data of a member.
+    let isRestart: Bool
     private let file: ClaimFile
     private let latest: Mutex<ForeignClaim>
     /// Each request of a client reads this, so it takes no lock.
     private let isClaimed: Atomic<Bool>
 
     /// Reads the claim of an earlier run, or ends it if the operator has accepted the loss.
-    init(in directory: DataDirectory, acceptsLoss: Bool) throws(StartFailure) {
+    init(in directory: DataDirectory, isRestart: Bool, acceptsLoss: Bool) throws(StartFailure) {
         let file: ClaimFile = ClaimFile(in: directory.path, on: directory.fileSystem)
         let stored: ForeignClaim
         do throws(StorageFailure) {
@@ -20,6 +23,7 @@ final class ClaimKeeper: Sendable {
             throw .dataDirectory(DataDirectory.explain(error, in: directory.path))
         }
         self.file = file
+        self.isRestart = isRestart
         latest = Mutex(stored)
         isClaimed = Atomic(stored.explanation != nil)
     }
@@ -35,6 +39,7 @@ final class ClaimKeeper: Sendable {
     func adopt(_ next: ForeignClaim, writingWith storage: StorageRunner, observers: NodeObservers) {
         let earlier: ForeignClaim = latest.withLock { exchange(&$0, with: next) }
         isClaimed.store(next.explanation != nil, ordering: .relaxed)
+        if let note = next.note, note != earlier.note { observers.log?.logger.warning("this node \(note)") }
         guard let member = next.lasting, earlier.lasting == nil else { return }
         storage.change { [file] _, _ in
             do throws(StorageFailure) {

@@ -129,7 +129,8 @@ final class ControlRunner: @unchecked Sendable {
     func noteCall(of target: NodeID, in exchange: MembershipExchange) {
         eventLoop.execute {
             let now: Instant = self.readClock()
-            self.machine.noteCall(of: target, in: exchange, at: now, into: &self.effects)
+            self.machine.noteCall(
+                of: target, in: exchange, isRestart: self.claims.isRestart, at: now, into: &self.effects)
             self.carryOutEffects(at: now)
             self.finishBatch()
         }

@@ -1,4 +1,5 @@
 import Gossip
+import RPC
 import StateMachines
 
 /// The seeds as the gossip knows them.
@@ -7,6 +8,10 @@ import StateMachines
 /// name. It exchanges its state with seeds over TCP, and does not send them datagrams. A name that is too long for the
 /// gossip, as full names in Kubernetes often are, gets a short form.
 struct GossipSeeds: Sendable {
+    /// The most addresses of a name that one attempt asks, which is as many as the gossip asks of a list.
+    private static let attemptLimit: Int = 3
+    private static let lookupTimeout: Duration = .seconds(5)
+
     /// The address of each seed.
     private(set) var addresses: [GossipAddress] = []
     private var endpoints: [GossipAddress: Endpoint] = [:]
@@ -25,8 +30,17 @@ struct GossipSeeds: Sendable {
         }
     }
 
-    /// Returns the endpoint at which to reach an address, which need not be that of a seed.
-    func endpoint(of address: GossipAddress) -> Endpoint {
-        endpoints[address] ?? address.endpoint
+    /// Returns the endpoints with which to exchange a state, for an address that need not be that of a seed. For a
+    /// name, these are some of its addresses at which the state has no living member, such as this node.
+    func endpoints(
+        of address: GossipAddress, for state: GossipState, with lookups: NameLookups = .shared
+    ) async throws(ConnectionCloseReason) -> [Endpoint] {
+        guard let seed = endpoints[address], !seed.isAddress else { return [address.endpoint] }
+        let known: Set<Endpoint> = Set(
+            state.members.filter { $0.member.status == .alive }.map(\.member.address.endpoint))
+        let unknown: [Endpoint] = try await lookups.endpoints(of: seed, within: Self.lookupTimeout).filter {
+            !known.contains($0)
+        }
+        return Array(unknown.shuffled().prefix(Self.attemptLimit))
     }
 }

@@ -31,19 +31,15 @@ final class PushPullClient: Sendable {
         self.observers = observers
     }
 
-    /// Sends the state, and passes the peer's state to `completion`. If the attempt fails, `completion` is not called,
-    /// and the gossip makes other attempts.
+    /// Sends the state, and passes that of each peer that answers to `completion`. A name may stand for several. If
+    /// none answers, the gossip makes other attempts.
     func exchange(
         _ state: GossipState, with address: GossipAddress, _ completion: @escaping @Sendable (GossipState) -> Void
     ) {
         exchanges.withLock { exchanges in
             exchanges.last += 1
             exchanges.tasks[exchanges.last] = Task { [number = exchanges.last] in
-                do throws(PushPullFailure) {
-                    completion(try await self.exchange(state, with: address))
-                } catch {
-                    self.observers.observe(.message(.pushPullFailed(error, with: address)))
-                }
+                await self.exchangeWithEach(state, at: address, completion)
                 self.exchanges.withLock { $0.tasks[number] = nil }
             }
         }
@@ -53,16 +49,37 @@ final class PushPullClient: Sendable {
     func close() async {
         await channels.close(grace: .zero)
         for task in exchanges.withLock({ Array($0.tasks.values) }) {
+            task.cancel()
             await task.value
         }
     }
 
-    private func exchange(
-        _ state: GossipState, with address: GossipAddress
-    ) async throws(PushPullFailure) -> GossipState {
+    private func exchangeWithEach(
+        _ state: GossipState, at address: GossipAddress, _ completion: @escaping @Sendable (GossipState) -> Void
+    ) async {
+        let peers: [Endpoint]
+        do {
+            peers = try await seeds.endpoints(of: address, for: state)
+        } catch {
+            return observers.observe(.message(.pushPullFailed(.unanswered(.notConnected(error)), with: address)))
+        }
+        await withDiscardingTaskGroup { group in
+            for peer in peers {
+                group.addTask {
+                    do throws(PushPullFailure) {
+                        completion(try await self.exchange(state, with: peer))
+                    } catch {
+                        self.observers.observe(.message(.pushPullFailed(error, with: address)))
+                    }
+                }
+            }
+        }
+    }
+
+    private func exchange(_ state: GossipState, with peer: Endpoint) async throws(PushPullFailure) -> GossipState {
         let frame: Frame
         do throws(RPCFailure) {
-            frame = try await call(state, at: seeds.endpoint(of: address))
+            frame = try await call(state, at: peer)
         } catch {
             throw .unanswered(error)
         }

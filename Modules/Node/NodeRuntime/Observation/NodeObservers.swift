@@ -15,6 +15,8 @@ public struct NodeObservers: Sendable {
     let log: ObservationLogger?
     private let metrics: MetricsRecorder?
     private var subscribers: [Subscriber] = []
+    /// See ``ServerConfiguration/onOperatorNeeded``.
+    var onOperatorNeeded: (@Sendable (String) -> Void)?
 
     /// Creates a list without subscribers.
     public init() {

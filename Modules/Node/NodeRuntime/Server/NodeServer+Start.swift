@@ -32,6 +32,7 @@ extension NodeServer {
                 shards: threads, factory: configuration.metricsFactory, tableOperations: DynamoCall.operations)
             var observers = NodeObservers(log: ObservationLogger(logger: logger), metrics: metrics)
             configuration.observers.forEach { observers.subscribe($0) }
+            observers.onOperatorNeeded = configuration.onOperatorNeeded
             let environment: NodeEnvironment = NodeEnvironment(
                 configuration: opened, group: group, observers: observers, metrics: metrics)
             return try await NodeLaunch(environment, logger: logger).run()

@@ -159,10 +159,11 @@ public final class NodeServer: Sendable {
         }
     }
 
-    /// Returns whether the node waits for its admission, has left, or was removed. Do not call it once the node stops.
+    /// Returns whether a node that does not serve will stay so unless an operator acts. Do not call it once the node
+    /// stops.
     package func awaitsOperator() async -> Bool {
         let answer = control.eventLoop.submit { [control] in
-            !control.machine.isInRing || control.machine.ownRecord?.effectiveState == .waiting
+            control.machine.awaitsOperator || control.storage.writeFailure != nil
         }
         return (try? await answer.get()) ?? false
     }

@@ -182,6 +182,8 @@ public struct ServerConfiguration: Sendable {
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log and its metrics (``NodeObservers``).
     public var observers: [NodeObservers.Subscriber] = []
+    /// Receives the reason while the start waits for an operator.
+    package var onOperatorNeeded: (@Sendable (String) -> Void)?
     /// The backend of swift-metrics that gets the node's metrics, or `nil` for the one that the program has
     /// bootstrapped before the start, if any.
     public var metricsFactory: (any MetricsFactory)?

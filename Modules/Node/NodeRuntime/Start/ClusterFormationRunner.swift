@@ -50,6 +50,11 @@ final class ClusterFormationRunner: Sendable {
     var contacts: [NewNode] { state.withLock { $0.machine.contacts(at: Clock.now()) } }
     /// What the creation of the cluster is waiting for, as a text for the log.
     var obstacle: String { state.withLock { $0.machine.obstacle(at: Clock.now()) } }
+    /// Which other new node has other parameters, as a text for the log.
+    var disagreement: String? { state.withLock { $0.machine.disagreement(at: Clock.now()) } }
+
+    /// Returns why the node must not take part if its seeds stand for so many nodes.
+    func objection(withSeeds count: Int) -> String? { state.withLock { $0.machine.objection(withSeeds: count) } }
 
     private func advance(
         _ body: (inout ClusterFormation, Instant, inout Effects<ClusterFormation.Effect>) -> Void

@@ -22,6 +22,16 @@ struct InquiryClient: Sendable {
         var isInsecure: Bool = false
     }
 
+    /// The responses at the addresses of one seed. A name that does not resolve is its own, silent address.
+    struct SeedAnswers: Sendable {
+        let seed: Endpoint
+        let addresses: [Endpoint]
+        let answers: [Answer]
+
+        /// The answers that matter, of which there is at least one.
+        var relevant: [Answer] { InquiryClient.relevant(answers, from: addresses) }
+    }
+
     /// The time limit for each step, so that an unreachable node does not delay the start much.
     static let timeout: Duration = .seconds(2)
 
@@ -53,24 +63,48 @@ struct InquiryClient: Sendable {
         }
     }
 
-    /// Asks each address of some seeds, and returns the answers that matter, in the order of the seeds. Each has one at
-    /// least.
-    func ask(seeds: [Endpoint], sending note: FormationNote? = nil) async -> [(seed: Endpoint, answer: Answer)] {
-        await withTaskGroup(of: (Int, [Answer]).self) { group in
+    /// Asks each address of some seeds, except those whose answers are `known`. The result has the order of the seeds.
+    ///
+    /// A name does not get the note if it has more addresses than in the `earlier` answers, by which the node has
+    /// decided to take part in a formation.
+    func ask(
+        seeds: [Endpoint], sending note: FormationNote? = nil, after earlier: [SeedAnswers] = [],
+        known: [Endpoint: Answer] = [:]
+    ) async -> [SeedAnswers] {
+        await withTaskGroup(of: (Int, SeedAnswers).self) { group in
             for (index, seed) in seeds.enumerated() {
-                group.addTask {
-                    do throws(ConnectionCloseReason) {
-                        let endpoints: [Endpoint] = try await NameLookups.shared.endpoints(
-                            of: seed, within: Self.timeout)
-                        return (index, Self.relevant(await ask(endpoints, sending: note), from: endpoints))
-                    } catch {
-                        return (index, [Answer(finding: .silent("\(error)"))])
-                    }
-                }
+                let limit: Int = earlier.first { $0.seed == seed }?.addresses.count ?? 1
+                group.addTask { (index, await ask(seed: seed, sending: note, toAtMost: limit, known: known)) }
             }
-            let answers: [(Int, [Answer])] = await group.reduce(into: []) { $0.append($1) }
-            return answers.sorted { $0.0 < $1.0 }.flatMap { index, answers in answers.map { (seeds[index], $0) } }
+            let all: [(Int, SeedAnswers)] = await group.reduce(into: []) { $0.append($1) }
+            return all.sorted { $0.0 < $1.0 }.map(\.1)
         }
+    }
+
+    private func ask(seed: Endpoint, sending note: FormationNote?, toAtMost limit: Int, known: [Endpoint: Answer]) async
+        -> SeedAnswers
+    {
+        do {
+            let addresses: [Endpoint] = try await NameLookups.shared.endpoints(of: seed, within: Self.timeout)
+            let note: FormationNote? = addresses.count <= limit ? note : nil
+            var asked: ArraySlice<Answer> = await ask(addresses.filter { known[$0] == nil }, sending: note)[...]
+            return SeedAnswers(
+                seed: seed, addresses: addresses, answers: addresses.map { known[$0] ?? asked.removeFirst() })
+        } catch {
+            return SeedAnswers(seed: seed, addresses: [seed], answers: [Answer(finding: .silent("\(error)"))])
+        }
+    }
+
+    /// Returns the number of nodes for which some seeds stand. Each silent address may be one more.
+    static func nodeCount(of seeds: some Sequence<SeedAnswers>) -> Int {
+        var (nodes, silent): (Set<NodeID>, Set<Endpoint>) = ([], [])
+        for seed in seeds {
+            let counted: [Endpoint] = seed.addresses.oneForEachMachine
+            for (address, answer) in zip(seed.addresses, seed.answers) where counted.contains(address) {
+                if let node = answer.node { nodes.insert(node) } else { silent.insert(address) }
+            }
+        }
+        return nodes.count + silent.count
     }
 
     /// Leaves out what only says that a name has outdated addresses too, or some of the other IP version.

@@ -6,7 +6,7 @@ import StateMachines
 ///
 /// Such a node could reach its seed, and so become a member and own partitions, but no other member could reach it.
 struct LoopbackCheck {
-    private static let lookupTimeout = Duration.seconds(3)
+    static let lookupTimeout = Duration.seconds(3)
 
     /// How the node uses a loopback address, in words, and the flag that changes it.
     private let flaw: (use: String, flag: String)
@@ -25,37 +25,12 @@ struct LoopbackCheck {
     /// Throws if a peer is on another machine. `role` is its noun in the message. A name that does not resolve in time
     /// passes, so call this before each attempt.
     func check(_ peers: [Endpoint], role: String) async throws(StartFailure) {
-        for await (peer, address) in Self.addresses(of: peers) where !Endpoint(host: address, port: 0).isOnThisMachine {
+        let found: [[Endpoint]] = await NameLookups.shared.endpoints(ofEach: peers, within: Self.lookupTimeout)
+        for (peer, addresses) in zip(peers, found) where !addresses.allSatisfy(\.isOnThisMachine) {
             throw .configuration(
                 "the \(role) \(peer) is on another machine, but this node \(flaw.use), which no other machine can reach; set \(flaw.flag) to an address of this machine in the \(role)'s network"
             )
         }
-    }
-
-    /// Resolves the names of peers, all at once. The stream ends without those that take longer than ``lookupTimeout``,
-    /// or if its task is cancelled.
-    static func addresses(of peers: [Endpoint]) -> AsyncStream<(Endpoint, String)> {
-        let (stream, continuation) = AsyncStream<(Endpoint, String)>.makeStream()
-        let lookups = Task {
-            await withDiscardingTaskGroup { group in
-                for peer in peers {
-                    group.addTask {
-                        let first = await NameLookups.shared.addresses(of: peer.host).first
-                        if let address = first.flatMap({ Endpoint($0) })?.host { continuation.yield((peer, address)) }
-                    }
-                }
-            }
-            continuation.finish()
-        }
-        let timer = Task {
-            try? await Task.sleep(for: lookupTimeout)
-            continuation.finish()
-        }
-        continuation.onTermination = { _ in
-            lookups.cancel()
-            timer.cancel()
-        }
-        return stream
     }
 
     static func isLoopback(_ address: String) -> Bool { Endpoint(host: address, port: 0).isLoopback }

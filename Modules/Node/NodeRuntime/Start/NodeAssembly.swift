@@ -37,6 +37,8 @@ struct NodeAssembly {
     let security: NodeGuard?
     /// Whether this start has created the cluster, alone or with others.
     let isFounder: Bool
+    /// Whether the node was a member before this start.
+    let isRestart: Bool
 
     private var configuration: ServerConfiguration { environment.configuration }
     private var observers: NodeObservers { environment.observers }
@@ -45,16 +47,16 @@ struct NodeAssembly {
 
     /// Opens the store and the port for gossip, starts the state machines, and admits peers and clients.
     ///
-    /// - Parameters:
-    ///   - seeds: The seeds that have not yet proved to belong to the node's cluster.
-    ///   - nameWatch: The task that watches the advertised name, which ends with the node.
-    func start(watching seeds: [Endpoint], nameWatch: Task<Void, Never>?) async throws(StartFailure) -> NodeServer {
-        let seedWatch: SeedWatch = SeedWatch(of: seeds, by: port.inquiries, home, directory, observers: observers)
+    /// - Parameter nameWatch: The task that watches the advertised name, which ends with the node.
+    func start(nameWatch: Task<Void, Never>?) async throws(StartFailure) -> NodeServer {
+        let seedWatch: SeedWatch = SeedWatch(
+            of: configuration.seeds, by: port.inquiries, home, directory, observers: observers)
         var generator: SeededGenerator = SeededGenerator(seed: .random(in: 0 ... .max))
         let incarnation: UInt64 = home.identity.identity.incarnation
         // First, because the store may need the space.
         SnapshotKeeper.removeLeftovers(in: directory.path, on: directory.fileSystem)
-        let claims: ClaimKeeper = try ClaimKeeper(in: directory, acceptsLoss: configuration.acceptsLoss)
+        let claims: ClaimKeeper = try ClaimKeeper(
+            in: directory, isRestart: isRestart, acceptsLoss: configuration.acceptsLoss)
         let memory: ProcessMemory? = configuration.memory
         let traffic: Traffic = makeTraffic(within: memory)
         let (storage, inventory): (StorageRunner, StoreInventory) = try NodeServer.openStorage(
@@ -109,7 +111,7 @@ struct NodeAssembly {
             let lockouts: [HealthProblem] = (security?.lockouts() ?? []).map {
                 HealthProblem(.access, "\(name): \($0)")
             }
-            control.hostProblems = nextStart.problems + room.problems + lockouts
+            control.hostProblems = nextStart.problems + room.problems + seedWatch.problems + lockouts
             backups.tick()
             service.archiveWatch.tick(at: service)
         }

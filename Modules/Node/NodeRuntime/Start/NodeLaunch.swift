@@ -63,7 +63,7 @@ struct NodeLaunch {
                 loopback: LoopbackCheck(bound: bindHost, advertised: address.advertised), exposure: exposure,
                 inquiries: port.inquiries,
                 responder: port.responder, observers: environment.observers)
-            let (home, unconfirmedSeeds): (NodeHome, [Endpoint]) = try await runner.run()
+            let home: NodeHome = try await runner.run()
             let isFounder: Bool = !contents.isOfMember && home.record?.state == .up
             introduce(as: contents.isOfMember ? "continues in" : isFounder ? "has created" : "has joined")
             if exposure != .closed, !LoopbackCheck.isLoopback(bindHost) {
@@ -74,8 +74,8 @@ struct NodeLaunch {
 
             let assembly: NodeAssembly = NodeAssembly(
                 environment: environment, home: home, directory: directory, port: port, endpoint: endpoint,
-                security: security, isFounder: isFounder)
-            return try await assembly.start(watching: unconfirmedSeeds, nameWatch: nameWatch)
+                security: security, isFounder: isFounder, isRestart: contents.isOfMember)
+            return try await assembly.start(nameWatch: nameWatch)
         } catch {
             nameWatch?.cancel()
             await port.listener.close()

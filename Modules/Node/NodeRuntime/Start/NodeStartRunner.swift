@@ -25,17 +25,21 @@ struct NodeStartRunner {
     private var seeds: [Endpoint] { configuration.seeds }
     private var name: String { configuration.nodeName(atPort: endpoint.port) }
 
-    /// Returns the node's files once it belongs to a cluster, together with the seeds that have not yet proved to
-    /// belong to the same one. Waits for a seed for as long as ``NodeStart`` requires it.
-    func run() async throws(StartFailure) -> (home: NodeHome, unconfirmedSeeds: [Endpoint]) {
+    /// Returns the node's files once it belongs to a cluster. Waits for a seed for as long as ``NodeStart`` requires
+    /// it.
+    func run() async throws(StartFailure) -> NodeHome {
         var start = NodeStart(configuration, directory: directory.path, contents: contents)
         var formation = try makeFormationRunner()
+        // Until the node knows that it expects enough nodes, it neither sends nor answers notes.
+        var mayForm: Bool = false
+        var all: [InquiryClient.SeedAnswers] = []
         var progress = StartProgress(observers: observers)
         while true {
             try await loopback?.check(seeds, role: "seed")
-            let note = formation?.expire()
+            let note = mayForm ? formation?.expire() : nil
             let contacts = formation?.contacts.map(\.endpoint) ?? []
-            let asked = await inquiries.ask(seeds: seeds + contacts.filter { !seeds.contains($0) }, sending: note)
+            all = await inquiries.ask(seeds: seeds + contacts.filter { !seeds.contains($0) }, sending: note, after: all)
+            let asked = all.flatMap { each in each.relevant.map { (seed: each.seed, answer: $0) } }
             let answers = asked.map(\.answer)
             for answer in answers {
                 if let note = answer.note {
@@ -43,7 +47,7 @@ struct NodeStartRunner {
                 }
             }
             if let newCluster = formation?.newCluster {
-                return (try createClusterTogether(newCluster), [])
+                return try createClusterTogether(newCluster)
             }
             start.followedClusterID = formation?.followedClusterID ?? 0
             start.seeds = asked.map { endpoint, answer in
@@ -55,16 +59,15 @@ struct NodeStartRunner {
                 }
                 return SeedReport(seed: "\(endpoint)", finding: finding)
             }
-            let open = seeds.filter { seed in asked.contains { $0.seed == seed && !$0.answer.finding.isConfirmed } }
             switch start.outcome {
             case .createCluster:
                 try exposure.admit(at: configuration.host, through: nil, in: directory)
-                return (try createCluster(), [])
+                return try createCluster()
             case .resume(let problems):
                 for problem in problems {
                     observers.observe(.start(.resumed(despite: problem)))
                 }
-                return (try await resume(answers.compactMap(\.exchange)), open)
+                return try await resume(answers.compactMap(\.exchange))
             case .join(let index):
                 // ``NodeStart`` only joins running members, and these always send their membership.
                 guard let exchange = answers[index].exchange else { break }
@@ -73,15 +76,23 @@ struct NodeStartRunner {
                 responder.setFormationRunner(nil)
                 let promised = formation?.followedClusterID ?? 0
                 guard promised == 0 || promised == exchange.configuration.clusterID else {
-                    responder.setFormationRunner(formation)
+                    responder.setFormationRunner(mayForm ? formation : nil)
                     break
                 }
                 try exposure.admit(at: configuration.host, through: answers[index], in: directory)
-                if let home = try await join(exchange, progress: &progress) { return (home, open) }
+                if let home = try await join(exchange, progress: &progress) { return home }
                 // The cluster exists, so the nodes that wait for it must not create another.
                 (formation, start.expected) = (nil, nil)
             case .createClusterTogether:
-                progress.waits(for: .newNodes(formation?.obstacle ?? ""))
+                let objection: String? = formation?.objection(
+                    withSeeds: InquiryClient.nodeCount(of: all.prefix(seeds.count)))
+                mayForm = objection == nil
+                responder.setFormationRunner(mayForm ? formation : nil)
+                if let reason = objection ?? formation?.disagreement {
+                    progress.waitsForOperator(reason, about: [])
+                } else if note != nil {
+                    progress.waits(for: .newNodes(formation?.obstacle ?? ""))
+                }
             case .wait(let problem):
                 progress.waits(for: .seed(problem))
             case .refuse(let refusal):
@@ -280,9 +291,7 @@ struct NodeStartRunner {
         let machine = ClusterFormation(
             expected: expected, configuration: ring, member: try newRecord(.up, ring), record: record,
             seed: UInt64.random(in: 0...UInt64.max))
-        let runner = ClusterFormationRunner(machine, in: directory, observers: observers)
-        responder.setFormationRunner(runner)
-        return runner
+        return ClusterFormationRunner(machine, in: directory, observers: observers)
     }
 }
 
@@ -297,17 +306,6 @@ extension NodeStart {
     }
 }
 
-extension SeedReport.Finding {
-    /// Whether the seed is known to be this node or a running member. All others may still prove to belong to another
-    /// cluster.
-    var isConfirmed: Bool {
-        switch self {
-        case .itself, .member(_, isStarting: false): true
-        case .member, .otherName, .new, .silent: false
-        }
-    }
-}
-
 /// Reports what the start is waiting for, when that changes and every 15 seconds.
 struct StartProgress {
     private let observers: NodeObservers
@@ -315,7 +313,7 @@ struct StartProgress {
     private var attempt = 0
     /// The members that have kept the node from replacing one.
     private(set) var awaited: Set<NodeID> = []
-    private let warnings: LogThrottle = LogThrottle(interval: .seconds(60))
+    private var lastWarning: (reason: String, at: Instant)?
 
     init(observers: NodeObservers) {
         self.observers = observers
@@ -325,13 +323,18 @@ struct StartProgress {
         let now = Clock.now()
         // A text that contains a time always differs, so a changed one is also limited to one every two seconds.
         if let last, now < last.at.advanced(by: obstacle == last.obstacle ? .seconds(15) : .seconds(2)) { return }
-        last = (obstacle, now)
+        (last, lastWarning) = ((obstacle, now), nil)
         observers.observe(.start(.waiting(obstacle)))
     }
 
+    /// Reports what only an operator can change, when that changes and every minute.
     mutating func waitsForOperator(_ reason: String, about members: Set<NodeID>) {
         awaited = members
-        if warnings.admitLine(at: Clock.now()) { observers.log?.note(awaitingOperator: reason) }
+        let now: Instant = Clock.now()
+        if let lastWarning, lastWarning.reason == reason, now < lastWarning.at.advanced(by: .seconds(60)) { return }
+        (last, lastWarning) = (nil, (reason, now))
+        observers.log?.note(awaitingOperator: reason)
+        observers.onOperatorNeeded?(reason)
     }
 
     mutating func pause(isFormingCluster: Bool) -> Duration {

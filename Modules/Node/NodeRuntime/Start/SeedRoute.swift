@@ -8,14 +8,9 @@ package enum SeedRoute {
     /// Returns the address of this machine by which it reaches a seed on another one. Returns `nil` if no such seed
     /// resolves in time, and has a route.
     package static func ownAddress(towards seeds: [Endpoint]) async -> String? {
-        var resolved: [(seed: Endpoint, address: String)] = []
-        for await found in LoopbackCheck.addresses(of: seeds) { resolved.append(found) }
+        let found: [[Endpoint]] = await NameLookups.shared.endpoints(ofEach: seeds, within: LoopbackCheck.lookupTimeout)
         // In the order of the seeds, so that each start chooses the same address.
-        return seeds.lazy.compactMap { seed -> String? in
-            guard let address = resolved.first(where: { $0.seed == seed })?.address else { return nil }
-            let endpoint: Endpoint = Endpoint(host: address, port: seed.port)
-            return endpoint.isOnThisMachine ? nil : source(towards: endpoint)
-        }.first
+        return found.joined().lazy.filter { !$0.isOnThisMachine }.compactMap(source(towards:)).first
     }
 
     /// Asks the system for the source of its route. Connecting a socket for datagrams sends nothing.
