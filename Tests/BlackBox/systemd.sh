@@ -89,7 +89,7 @@ kill_now "$pid"
 # waits_for_operator PATTERN OPTION…: fails unless a new node tells systemd why it waits, and lets its unit start.
 waits_for_operator() {
     new_port
-    NOTIFY_SOCKET=$folder/notify start waiting --port "$port" --data-dir "$folder/waiting$port" "${@:2}"
+    NOTIFY_SOCKET=$folder/notify start "new$port" --port "$port" --data-dir "$folder/new$port" "${@:2}"
     says manager "^STATUS=.*$1" 60
     eventually awk "/^STATUS=.*$1/ { waits = 1 } waits && /^READY=1\$/ { starts = 1 } END { exit !starts }" "$folder/manager.log"
     kill_now "$pid"
