@@ -13,14 +13,13 @@ struct SiteReport {
         table.add(header: ["SITE", "STATE", "WRITES WAITING", "BEHIND"], optional: [])
         for site in sites {
             let state: String = !site.reachable ? "unreachable" : site.localQuorum ? "up" : "no local quorum"
-            func figure(_ text: String, isWhole: Bool) -> String {
-                isWhole ? text : site.pendingWrites > 0 ? "at least \(text)" : "unknown"
+            func figure(_ text: String) -> String {
+                site.allReported && !site.predatesRestart
+                    ? text : site.pendingWrites > 0 ? "at least \(text)" : "unknown"
             }
             table.add([
-                site.name, state,
-                figure(Quantity.count(UInt64(clamping: site.pendingWrites)), isWhole: site.allReported),
-                figure(
-                    Quantity.seconds(Double(site.behindSeconds)), isWhole: site.allReported && !site.predatesRestart),
+                site.name, state, figure(Quantity.count(UInt64(clamping: site.pendingWrites))),
+                figure(Quantity.seconds(Double(site.behindSeconds))),
             ])
         }
         return "\n" + table.text(for: screen)

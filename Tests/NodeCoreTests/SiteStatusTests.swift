@@ -97,6 +97,20 @@ import WireFormat
         #expect(try site(1, in: cluster) == SiteStatus(name: "zone-1", reachable: true, localQuorum: true))
     }
 
+    @Test func `after a kill that has left no hints, it is unknown how far a site is behind`() throws {
+        let cluster = try sites(2, hosts: 6, replicas: 6)
+        cluster.partition([1, 3, 5], from: [0, 2, 4])
+        try write(0..<5, in: cluster)
+        for host in [0, 2, 4] { cluster.crash(host) }
+        for host in [0, 2, 4] { try cluster.start(host) }
+        cluster.run(.seconds(20))
+        #expect(try site(1, in: cluster).pendingWrites == 0)
+        #expect(try site(1, in: cluster).predatesRestart)
+        cluster.heal()
+        cluster.run(.seconds(60))
+        #expect(try site(1, in: cluster) == SiteStatus(name: "zone-1", reachable: true, localQuorum: true))
+    }
+
     @Test func `hints for the own site do not count for another`() throws {
         let cluster = try sites(2, hosts: 6, replicas: 6)
         cluster.crash(2)
@@ -138,21 +152,49 @@ import WireFormat
 
     @Test(
         arguments: [
-            (6, 6, nil), (5, 6, "the site zone-1, where some keys have fewer than 3 owners: add 1 member to zone-1"),
-            (
-                6, 4,
-                "the sites zone-0 and zone-1, where some keys have fewer than 3 owners: move to a new cluster with --replicas 6"
-            ),
-        ] as [(Int, Int, String?)])
-    func `a note says if local quorums cannot outlast one member`(hosts: Int, replicas: Int, note: String?) throws {
-        let cluster = try sites(2, hosts: hosts, replicas: replicas)
-        func notes(isLocal: Bool) throws -> [String]? {
-            let status = try cluster.status(at: 0) { $0.usesLocalQuorums = isLocal }
-            #expect(status.problems == [])
-            return status.notes?.filter { $0.contains("local") }
+            (2, 6, 6, nil, false), (3, 7, 7, "the sites zone-1 and zone-2, where", false),
+            (2, 5, 6, "the site zone-1, where some keys have only 2 owners: add 1 member to zone-1", true),
+            (3, 6, 6, ": use fewer zones, or move to a new cluster with --replicas 9", false),
+            (2, 6, 4, "the zones \"zone-0\" and \"zone-1\", where some keys have only 2 owners: move to a new", false),
+        ] as [(Int, Int, Int, String?, Bool)])
+    func `the check fails if local quorums cannot outlast one member`(
+        zones: Int, hosts: Int, replicas: Int, text: String?, isMadeForSites: Bool
+    ) throws {
+        let cluster = try sites(zones, hosts: hosts, replicas: replicas)
+        for isLocal in [false, true] {
+            let problems = try #require(try cluster.status(at: 0) { $0.usesLocalQuorums = isLocal }.problems)
+            guard let text, isLocal || isMadeForSites else {
+                #expect(problems == [])
+                continue
+            }
+            #expect(problems.map(\.kind) == ["site"] && problems.first?.message.contains(text) == true, "\(problems)")
         }
-        #expect(try notes(isLocal: false) == [])
-        #expect(try notes(isLocal: true) == note.map { ["local quorums cannot outlast one member in \($0)"] } ?? [])
+    }
+
+    @Test func `a note says if local quorums are the usual majority`() throws {
+        let cluster = try sites(3, hosts: 3, replicas: 3)
+        let status = try cluster.status(at: 0) { $0.usesLocalQuorums = true }
+        #expect(status.problems == [] && status.notes?.first?.hasPrefix("local quorums are the usual majority") == true)
+        #expect(try cluster.status(at: 0).notes == [])
+    }
+
+    @Test func `a seventh member at a third place is not a site, and needs no remedy`() throws {
+        let cluster = try sites(2, hosts: 7, replicas: 7)
+        try cluster.apply([.setZone(cluster.hosts[6].id, "third")], through: 0)
+        cluster.rest()
+        let status = try cluster.status(at: 0) { $0.usesLocalQuorums = true }
+        #expect(status.sites?.map(\.name) == ["zone-0", "zone-1"] && status.problems == [] && status.notes == [])
+        cutOff(zone: 1, of: 2, in: cluster)
+        #expect(try cluster.status(at: 0).siteAbsence?.contains("and so is all that needs a majority") == true)
+        #expect(try cluster.status(at: 6).siteAbsence?.contains("; all that needs a majority is still served:") == true)
+    }
+
+    @Test func `no eviction shrinks a site`() throws {
+        let ring = try #require(RingConfiguration(partitions: 8, replicas: 6))
+        let cluster = try VirtualCluster.resting(7) { ($0.ring, $0.zones, $0.evictAfter) = (ring, 2, .seconds(30)) }
+        cluster.crash(1)
+        cluster.run(.seconds(70))
+        #expect(cluster.hosts[0].node?.notes.last?.contains("host-1, because a site would have fewer") == true)
     }
 
     @Test func `the members of the smaller site are far, which needs no note`() throws {

@@ -47,7 +47,7 @@ import Testing
 
                     SITE  STATE        WRITES WAITING             BEHIND
                     east  up                  unknown            unknown
-                    west  unreachable              30  at least 3 m 20 s
+                    west  unreachable     at least 30  at least 3 m 20 s
 
                     """))
         }

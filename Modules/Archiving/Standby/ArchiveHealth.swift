@@ -28,6 +28,9 @@ package struct ArchiveHealth: Sendable {
     /// This node's own setting.
     private let place: String?
     private var lastAnswer: ApplyAnswer?
+    private var hasSeenStatus: Bool = false
+    /// What has become of the logbook, if it has had a status and has none now.
+    private var logbookLoss: String?
     private var overdueAt: UInt64?
     private var standby: StandbyHealth = StandbyHealth()
 

@@ -41,6 +41,8 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         /// The number of comparisons that have failed since the last complete one.
         var failures = 0
         var absence: Absence = .compared
+        /// Whether the absence has lasted since this node's start.
+        var isAbsentSinceStart: Bool = false
     }
 
     /// The number of failures in a row after which the last result no longer counts, and no operator waits any longer.
@@ -111,6 +113,9 @@ public struct ReplicaRepair: TransferMachine, Sendable {
         peers.filter { $0.absence != .compared && view?.partitions(sharedWith: $0.node).isEmpty == false }.map(\.node)
     }
 
+    /// The peers that were not compared since this node's start, and so may lack writes for which it has no hints.
+    package var uncomparedSinceStart: [NodeID] { peers.filter(\.isAbsentSinceStart).map(\.node) }
+
     /// Makes the comparisons with peers due that have returned, and are ready for one.
     package mutating func compareWithReturnedPeers(at now: Instant, where isReady: (NodeID) -> Bool) {
         for index in peers.indices where peers[index].absence == .open && peers[index].isReachable {
@@ -144,6 +149,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             peer.isReachable = isReachable
             if isFirst || !isReachable, configuration.comparesAfterAbsence, view.supports(.antiEntropy, at: node) {
                 peer.absence = .open
+                if isFirst { peer.isAbsentSinceStart = true }
             }
             return peer
         }
@@ -253,7 +259,7 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             return
         }
         if case .comparing(let since) = peers[index].absence, since <= comparison.began, !isPaused || remaining == 0 {
-            peers[index].absence = .compared
+            (peers[index].absence, peers[index].isAbsentSinceStart) = (.compared, false)
         }
         peers[index].failures = 0
         peers[index].comparedAt = comparison.began

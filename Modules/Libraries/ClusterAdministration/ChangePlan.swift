@@ -47,7 +47,7 @@ public struct ChangePlan: Hashable, Sendable, Codable {
 
     /// Something that the changes would break.
     public struct Risk: Hashable, Sendable, Codable {
-        /// The name by which the risk is accepted: `last-copy`, `fewer-copies` or `fewer-zones`.
+        /// The name by which the risk is accepted: `last-copy`, `fewer-copies`, `fewer-zones` or `smaller-site`.
         public var risk: String
         /// What would happen, in a sentence.
         public var detail: String

@@ -8,9 +8,13 @@ package enum ClusterHealth {
     /// Returns what keeps a cluster from serving, or from making progress, the most urgent first. The result is empty
     /// if the cluster is healthy.
     ///
-    /// - Parameter expectsAnswers: Whether all members were asked for their reports. Otherwise the result has only
-    ///   what the node that made the status knows by itself.
-    package static func problems(in status: ClusterStatus, expectsAnswers: Bool = true) -> [HealthProblem] {
+    /// - Parameters:
+    ///   - known: A problem that follows from the ring.
+    ///   - expectsAnswers: Whether all members were asked for their reports. Otherwise the result has only what the
+    ///     node that made the status knows by itself.
+    package static func problems(
+        in status: ClusterStatus, besides known: HealthProblem? = nil, expectsAnswers: Bool = true
+    ) -> [HealthProblem] {
         let members = status.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         let present = members.filter(\.isPresent)
         var all = members.flatMap(reports(of:))
@@ -24,7 +28,7 @@ package enum ClusterHealth {
         if !present.contains(where: { $0.state == "up" || $0.state == "joining" }) {
             all.append(HealthProblem(.quorum, Wording.noMemberRemains))
         }
-        all += present.compactMap(unfinishedChange(of:))
+        all += present.compactMap(unfinishedChange(of:)) + [known].compactMap(\.self)
         return ordered(all)
     }
 

@@ -28,7 +28,7 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     package var archive: ArchiveSummary?
     /// Absent unless the cluster is a standby.
     package var standby: StandbySummary?
-    /// The sites, ordered by name. Absent unless the zones are sites, or if the node runs 0.7 or earlier.
+    /// The sites, ordered by name. Absent if there are none, or if the node runs 0.7 or earlier.
     package var sites: [SiteStatus]?
 
     /// Creates a status from its parts.

@@ -3,7 +3,7 @@ public struct HealthProblem: Hashable, Sendable, Codable {
     /// The kinds that this release reports, the most urgent first.
     package enum Kind: String, CaseIterable, Sendable {
         case split, quorum, storage, damage, access, clock, unreachable, unready, stuck, upkeep, repair, reaping,
-            quarantine, moving, catchup, archive, standby, room, trigger
+            quarantine, moving, catchup, site, archive, standby, room, trigger
     }
 
     /// The kind of the problem, in one word. `CommandLine.md` lists the kinds; later releases may add some.

@@ -12,7 +12,7 @@ package struct SiteStatus: Hashable, Sendable, Codable {
     package var pendingWrites: Int = 0
     /// For how long the oldest of them has waited, rounded up; 0 if none does.
     package var behindSeconds: Int = 0
-    /// Whether some are older than the start of the member that has them, and so than ``behindSeconds``.
+    /// Whether a member may have some from before its start. It knows neither the age nor the number of those.
     package var predatesRestart: Bool = false
     /// Whether all members of the other sites have reported. If not, more may wait, and for longer.
     package var allReported: Bool = true
@@ -36,11 +36,13 @@ extension ClusterStatus {
         let hasMajority: Bool =
             ownMember?.problems?.allSatisfy { $0.kind != HealthProblem.Kind.quorum.rawValue } ?? false
         let served: String =
-            switch (ownSite?.localQuorum == true, hasMajority) {
-            case (true, true): "plain keys are still served with local quorums, and so is all that needs a majority"
-            case (true, false): "plain keys are still served with local quorums"
-            case (false, true): "all that needs a majority is still served, but some keys lack a local quorum"
-            case (false, false): "some keys lack a local quorum too"
+            switch (ownSite?.localQuorum, hasMajority) {
+            case (true?, true): "plain keys are still served with local quorums, and so is all that needs a majority"
+            case (true?, false): "plain keys are still served with local quorums"
+            case (false?, true): "all that needs a majority is still served, but some keys lack a local quorum"
+            case (false?, false): "some keys lack a local quorum too"
+            case (nil, true): "all that needs a majority is still served"
+            case (nil, false): "the node that answers is in no site, and lacks a majority"
             }
         return "\(Wording.sites(cutSites)) cannot be reached; \(served): check the link; "
             + "the sites catch up by themselves once it is back"

@@ -17,6 +17,7 @@ public final class HashRing: Sendable {
     package let role: ClusterRole
     /// The partitions whose last copies were given up, until an operator accepts that; `nil` if there are none.
     package let lostPartitions: PartitionSet?
+    package let siteLayout: SiteLayout
 
     @usableFromInline let replicaSets: [ReplicaSet]
     /// The division of the tokens into partitions.
@@ -39,6 +40,7 @@ public final class HashRing: Sendable {
         tokenSpace = configuration.tokenSpace
         let members = membership.records.filter { $0.effectiveState.isInRing }
         self.members = members
+        siteLayout = SiteLayout(members, replicas: configuration.replicas)
         seats = Seats(membership.records)
         let balancesTables: Bool = membership.balancesTables
         if let previous, previous.configuration == configuration, previous.seats == seats,

@@ -28,6 +28,8 @@ public struct MembershipPlan: Hashable, Sendable {
         case fewerCopies = "fewer-copies"
         /// The copies of a key are in fewer zones.
         case fewerZones = "fewer-zones"
+        /// A site has fewer owners of some keys than before, and too few for a local quorum that outlasts a member.
+        case smallerSite = "smaller-site"
     }
 
     /// Why changes cannot be applied at all.
@@ -46,9 +48,11 @@ public struct MembershipPlan: Hashable, Sendable {
     public let token: PlanToken
     /// What moves, ordered by sender and recipient.
     public let moves: [Move]
-    /// What the changes would break, with the number of partitions, copies or zones that remain without, or that
-    /// remain.
+    /// What the changes would break, with the number of partitions that lose their last copy, or of the copies,
+    /// zones or owners at a site that remain.
     public let risks: [Risk: Int]
+    /// The sites of ``Risk/smallerSite``, as they are after the changes.
+    package let smallerSites: [SiteLayout.Zone]
     /// The least number of complete copies of a partition while the data moves, at members that can be reached.
     public let leastCopies: Int
     /// The number of partitions of which a quorum of the copies is removed, with those removed earlier and not restored
@@ -108,7 +112,9 @@ public struct MembershipPlan: Hashable, Sendable {
             let replicas = after.replicas(of: partition)
             return replicas.indices.count { replicas.holds(at: $0) && reachable[Int(replicas[$0])] }
         }
-        let risks = Self.risks(from: before, to: after, copies: copies)
+        var risks = Self.risks(from: before, to: after, copies: copies)
+        smallerSites = before.siteLayout.sites(shrinkingIn: after.siteLayout)
+        risks[.smallerSite] = smallerSites.map(\.owners.lowerBound).min()
         let losingQuorum: Int = Self.countLosingQuorum(from: before, to: after) { after.replicas(of: $0).holderCount }
 
         if membership.oldMember() == nil {

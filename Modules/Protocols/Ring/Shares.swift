@@ -1,13 +1,9 @@
-import PlantedBugs
-
 /// The number of partitions that each member should own: proportional to its weight, as far as owners can still be
 /// distinct and in distinct zones.
 ///
-/// Each partition has `lower[z]` to `upper[z]` owners in zone z. These bounds are as even as the sizes of the zones
-/// allow. If there are at least as many zones as replicas, a zone has no owner or one. Otherwise no zone has two more
-/// owners than another, unless all members of the smaller one are owners. A member owns a partition only once. Within
-/// these bounds the shares are determined by water-filling: they are proportional to the weights, and what a full
-/// member or zone cannot take goes to the others.
+/// Each partition has `lower[z]` to `upper[z]` owners in zone z (``ZoneBounds``). A member owns a partition only once.
+/// Within these bounds the shares are determined by water-filling: they are proportional to the weights, and what a
+/// full member or zone cannot take goes to the others.
 struct Shares: Sendable {
     /// For each zone: the minimum number of owners of a partition.
     let lower: [Int]
@@ -26,14 +22,8 @@ struct Shares: Sendable {
         for zone in candidates.zones {
             sizes[zone] += 1
         }
-        // The smallest number of owners per zone that suffices for all replicas.
-        var height = 0
-        while sizes.reduce(0, { $0 + min($1, height) }) < replicas {
-            height += 1
-        }
-        let slack: Int = PlantedBug.sitesGetUnequalShares.isPlanted && height > 2 ? 1 : 0
-        lower = sizes.map { min($0, max(0, height - 1)) }
-        upper = sizes.map { min($0, height + slack) }
+        let bounds: ZoneBounds = ZoneBounds(sizes: sizes, replicas: replicas)
+        (lower, upper) = (bounds.lower, bounds.upper)
 
         let whole = UInt64(partitions) << 16
         let (lower, upper) = (lower, upper)

@@ -5,6 +5,8 @@ package struct Site: Sendable {
     /// The fewest owners with which a zone outlasts the loss of one. Transfers and removals protect the local writes of
     /// a zone that has so many. With fewer, a local read asks all holders that can have such a write.
     package static let leastOwners: Int = 3
+    /// The fewest owners among which a local quorum is counted. With one, a write would be acknowledged with one copy.
+    package static let leastQuorum: Int = 2
 
     /// For each member of the ring, whether it is in the zone.
     private let isInside: [Bool]
@@ -25,18 +27,18 @@ package struct Site: Sendable {
 
     package func contains(_ member: MemberIndex) -> Bool { Int(member) < isInside.count && isInside[Int(member)] }
 
-    /// Returns the positions of the replicas that a local quorum leaves out, as bits. There are none if the site has no
-    /// owner of the partition: it then uses the usual majority.
+    /// Returns the positions of the replicas that a local quorum leaves out, as bits. There are none if the zone has
+    /// fewer than ``leastQuorum`` owners of the partition: it then uses the usual majority.
     package func outsiders(among replicas: ReplicaSet) -> UInt64 {
-        var (bits, hasOwner): (UInt64, Bool) = (0, false)
+        var (bits, owners): (UInt64, Int) = (0, 0)
         for position in replicas.indices {
             if !contains(replicas[position]) {
                 bits |= 1 << UInt64(position)
             } else if position < replicas.ownerCount {
-                hasOwner = true
+                owners += 1
             }
         }
-        return hasOwner ? bits : 0
+        return owners >= Self.leastQuorum ? bits : 0
     }
 
     /// Returns the site's number of owners of a partition if its local writes need protection, and else `nil`.

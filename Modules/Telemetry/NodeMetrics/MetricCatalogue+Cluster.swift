@@ -65,15 +65,20 @@ extension MetricCatalogue {
     static let sites: [Metric] = [
         .gauge(
             "toystore_node_has_local_quorum",
-            "1 if this node can reach a local quorum of every partition. Absent unless the zones are sites."
+            "1 if this node can reach a local quorum of every partition. Absent unless it is in a site."
         ) { $0.ownSite?.localQuorum },
         .gauge("toystore_site_reachable", "1 if this node can reach any member of another site.", labels: ["zone"]) {
             node in node.otherSites.map { Series([$0.name], $0.reachable) }
         },
         .gauge(
             "toystore_site_pending_writes",
-            "An upper bound of the copies that wait at this node for the members of another site.", labels: ["zone"]
-        ) { node in node.otherSites.map { Series([$0.name], $0.pendingWrites) } },
+            "An upper bound of the copies that wait at this node for the members of another site. Absent if it is unknown after a start.",
+            labels: ["zone"]
+        ) { node in
+            node.otherSites.map {
+                Series([$0.name], $0.predatesRestart && $0.pendingWrites == 0 ? nil : $0.pendingWrites)
+            }
+        },
         .gauge(
             "toystore_site_behind_seconds",
             "For how long the oldest of them has waited; 0 if none does. Absent if it is older than this node's start.",

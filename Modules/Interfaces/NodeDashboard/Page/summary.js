@@ -100,8 +100,10 @@ function siteFigure({ name, reachable, pendingWrites, behindSeconds, predatesRes
   const title = `Site ${name}, behind`;
   const tone = reachable ? pendingWrites > 0 && "warning" : "bad";
   if (!allReported && pendingWrites === 0) return [title, "–", "not all members have reported", tone];
-  const time = `${allReported && !predatesRestart ? "" : "≥ "}${format.duration(behindSeconds)}`;
-  return [title, time, `${allReported ? "" : "at least "}${format.count(pendingWrites, "write")} waiting`, tone];
+  if (predatesRestart && pendingWrites === 0) return [title, "–", "not compared since a restart", tone];
+  const isWhole = allReported && !predatesRestart;
+  const time = `${isWhole ? "" : "≥ "}${format.duration(behindSeconds)}`;
+  return [title, time, `${isWhole ? "" : "at least "}${format.count(pendingWrites, "write")} waiting`, tone];
 }
 
 function repairFigures(repair) {

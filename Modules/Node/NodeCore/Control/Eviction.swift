@@ -29,8 +29,8 @@ final class Eviction {
         // The gossip protocol knows whether other members can still reach it.
         let absent = unreachable.filter { [.unreachable, .left, nil].contains(cluster.gossip.status(of: $0)) }
         // The time of a cut does not count. Its links return one by one, and the last member would be overdue at once.
-        let sites: SiteSurvey? = view.lacksSite && !PlantedBug.cutCountsAsAbsence.isPlanted ? SiteSurvey(cluster) : nil
-        let cutOff: [NodeID] = sites.map { $0.cut.flatMap($0.members(of:)) } ?? []
+        let cut: [String] = PlantedBug.cutCountsAsAbsence.isPlanted ? [] : view.cutSites
+        let cutOff: [NodeID] = cut.flatMap(SiteSurvey(cluster).members(of:))
         var overdue = watch.check(absent: absent.filter { !cutOff.contains($0) }, in: view, at: now)
         guard !cluster.startup.awaitsPeers, cluster.durable.isOnDisk else { return }
         if !overdue.isEmpty, !PlantedBug.shortestEvictionCounts.isPlanted {

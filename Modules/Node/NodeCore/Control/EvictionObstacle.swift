@@ -11,6 +11,8 @@ public struct EvictionObstacle: Hashable, Sendable {
         case fewerCopies
         /// The copies of a key would be in fewer zones.
         case fewerZones
+        /// A site would have too few owners of some keys to outlast another member.
+        case smallerSite
         /// More members are unreachable than one plan can remove.
         case tooMany
     }
@@ -30,6 +32,8 @@ extension EvictionObstacle.Reason {
             self = .fewerCopies
         } else if plan.risks[.fewerZones] != nil {
             self = .fewerZones
+        } else if plan.risks[.smallerSite] != nil {
+            self = .smallerSite
         } else {
             return nil
         }
@@ -44,6 +48,7 @@ extension EvictionObstacle: CustomStringConvertible {
             case .acknowledgedWrites: "some acknowledged writes may only be at members that are down"
             case .fewerCopies: "there would be fewer members than replicas"
             case .fewerZones: "the copies of a key would be in fewer zones"
+            case .smallerSite: "a site would have fewer than \(Site.leastOwners) owners of some keys"
             case .tooMany: "more than \(PlanToken.changeLimit) members are down"
             }
         return "--evict-after does not remove \(members.joined(separator: ", ")), because \(why); "

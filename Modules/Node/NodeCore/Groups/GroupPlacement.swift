@@ -13,7 +13,7 @@ extension ClusterView {
     /// Returns a request with the time that it gets here. A request waits out a failover. But a cut between sites
     /// lasts, so if that leaves no majority, it gets only the time to learn which members are missing.
     package func timed(_ request: GroupRequest, for group: ByteBuffer) -> GroupRequest {
-        guard lacksSite, request.outlasts != .outage else { return request }
+        guard !cutSites.isEmpty, request.outlasts != .outage else { return request }
         let partition: PartitionID = ring.partition(of: ring.tokenSpace.token(of: GroupKeys.standard.head(of: group)))
         guard !hasMajority(of: partition, where: isReachable) else { return request }
         var hurried: GroupRequest = request

@@ -38,21 +38,22 @@ extension ChangePlan {
                     + " copies at one site: local writes that have not reached another site are lost")
         }
         let risks = MembershipPlan.Risk.allCases.compactMap { risk in
-            plan.risks[risk].map { Risk(risk: risk.rawValue, detail: risk.detail($0)) }
+            plan.risks[risk].map { Risk(risk: risk.rawValue, detail: plan.detail(of: risk, count: $0)) }
         }
         refused = risks.isEmpty ? nil : risks
     }
 }
 
-extension MembershipPlan.Risk {
+extension MembershipPlan {
     /// What would happen, in a sentence.
-    fileprivate func detail(_ count: Int) -> String {
-        switch self {
+    func detail(of risk: Risk, count: Int) -> String {
+        switch risk {
         case .lastCopy:
             "no remaining member has a complete copy of \(Wording.count(count, "partition")), whose data may be lost"
         case .fewerCopies:
             "there will be only \(Wording.count(count, "copy", "copies")) of each key, because there are too few members"
         case .fewerZones: "the copies of a key will be in only \(Wording.count(count, "zone"))"
+        case .smallerSite: Wording.shrinkage(of: smallerSites)
         }
     }
 }

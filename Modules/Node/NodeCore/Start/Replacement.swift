@@ -57,6 +57,12 @@ package struct Replacement {
         if let sign = signOfLeftover(replacing: member, by: node, in: membership) {
             return .refuse("--replace \(text) may be left over: \(sign)")
         }
+        if let record = membership[node],
+            let reason = ZoneRules.refusal(
+                of: plan, replacing: member, by: record, in: membership, replicas: ring.replicas)
+        {
+            return .refuse("--replace \(text): \(reason)")
+        }
         let isGuarded: Bool = !isDataGone && !PlantedBug.replacementGivesUpQuorum.isPlanted
         let givenUp: Set<NodeID> = awaited.filter { membership[$0]?.effectiveState == .removed }
         let isAtRisk: Bool = plan.partitionsAtRisk > 0 || !givenUp.isEmpty && !running.contains(member.id)

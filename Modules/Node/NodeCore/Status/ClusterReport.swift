@@ -73,15 +73,17 @@ struct ClusterReport {
             }
         }
         let sites: SiteSurvey = SiteSurvey(cluster)
-        let frailty: String? = statistics.values.contains(where: \.usesLocalQuorums) ? sites.frailty : nil
+        let advice: SiteAdvice = SiteAdvice(
+            ring: view.ring, areQuorumsLocal: statistics.values.contains(where: \.usesLocalQuorums))
         var status = ClusterStatus(
             cluster: cluster.configuration.cluster, epoch: view.ring.epoch.measure,
             partitions: view.ring.configuration.partitions,
             replicas: view.ring.configuration.replicas, self: view.own.description, members: members,
             transfers: transfers,
-            notes: notes + [frailty].compactMap(\.self) + earlyExpiry(in: statistics) + disagreements(in: statistics))
+            notes: notes + [advice.note].compactMap(\.self) + earlyExpiry(in: statistics)
+                + disagreements(in: statistics))
         if !sites.names.isEmpty { status.sites = sites.statuses(from: statistics) }
-        status.problems = ClusterHealth.problems(in: status, expectsAnswers: expectsAnswers)
+        status.problems = ClusterHealth.problems(in: status, besides: advice.problem, expectsAnswers: expectsAnswers)
         return status
     }
 
@@ -144,8 +146,8 @@ struct ClusterReport {
                 + "\(Wording.count(replicas - placed.count, "more member is", "more members are")) needed for \(replicas)"
         }
         // With three zones, none has a majority of the copies. With three copies for each, two serve on their own.
-        let needed: Int = replicas >= 2 * Site.leastOwners ? 2 : min(replicas, 3)
-        let zones: Set<String> = Set(placed.map(\.effectiveZone))
+        let needed: Int = replicas >= SiteLayout.leastReplicas ? 2 : min(replicas, 3)
+        let zones: [String] = view.ring.siteLayout.zones.map(\.name)
         guard zones != [""], zones.count < needed else { return nil }
         return
             "the \(replicas) copies of each key are in \(Wording.count(zones.count, "zone")), so several can fail "

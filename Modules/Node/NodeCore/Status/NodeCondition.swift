@@ -210,18 +210,22 @@ struct NodeCondition {
         return statistics
     }
 
-    /// Returns what waits here for each other zone. `records` counts those of a partition in the store.
+    /// Returns what waits here for each other site. `records` counts those of a partition in the store.
     private func backlogs(storedHints: Int, at now: Instant, records: (PartitionID) -> Int) -> [ZoneBacklog] {
         let sites: SiteSurvey = sites
-        return sites.zones.filter { $0 != cluster.ownRecord?.effectiveZone }.compactMap { zone in
+        return sites.names.filter { $0 != cluster.ownRecord?.effectiveZone }.compactMap { zone in
             let members: [NodeID] = sites.members(of: zone)
             let parts: [WaitingWrites] =
                 machines.hints.waiting(for: members, storedHints: storedHints, records: records)
                 + machines.outbound.waiting(for: members, records: records)
-            guard let all = parts.total else { return nil }
+            // A write gets its hints only when its time is over, so the end of a process can leave none.
+            let isUnknown: Bool = machines.repair.uncomparedSinceStart.contains(where: members.contains)
+            guard let all = parts.total else {
+                return isUnknown ? ZoneBacklog(zone: zone, writes: 0, seconds: 0, predatesStart: true) : nil
+            }
             let seconds: UInt64 = UInt64(clamping: all.since.nanoseconds(to: now) / 1_000_000_000) + 1
             return ZoneBacklog(
-                zone: zone, writes: UInt64(all.count), seconds: seconds, predatesStart: all.predatesStart)
+                zone: zone, writes: UInt64(all.count), seconds: seconds, predatesStart: all.predatesStart || isUnknown)
         }
     }
 

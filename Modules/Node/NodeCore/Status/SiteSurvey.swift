@@ -3,28 +3,17 @@ import Ring
 import StateMachines
 import WireFormat
 
-/// Describes the zones of a cluster as sites, for the status and for evictions. No request depends on it.
-///
-/// Two or more zones are sites if there are three replicas for each, or if this node uses local quorums by default.
+/// Describes how the sites are doing, for the status and for evictions. No request depends on it.
 struct SiteSurvey {
     private let view: ClusterView
+
+    init(_ cluster: ClusterState) { view = cluster.view }
+
+    var names: [String] { view.ring.siteLayout.sites }
+    var cut: [String] { view.cutSites }
+
     /// The members of the ring, without those that wait for an operator.
-    private let members: [Member]
-    /// Their zones that have a name, sorted.
-    let zones: [String]
-    /// The same if they are sites; otherwise empty.
-    let names: [String]
-
-    init(_ cluster: ClusterState) {
-        view = cluster.view
-        members = view.ring.members.filter { $0.effectiveState != .waiting }
-        zones = Set(members.map(\.effectiveZone)).subtracting([""]).sorted()
-        let hasReplicas: Bool = view.ring.configuration.replicas >= Site.leastOwners * zones.count
-        names = zones.count > 1 && (hasReplicas || cluster.configuration.usesLocalQuorums) ? zones : []
-    }
-
-    /// The sites of which no member can be reached.
-    var cut: [String] { names.filter { !members(of: $0).contains(where: view.isReachable) } }
+    private var members: [Member] { view.ring.members.filter { $0.effectiveState != .waiting } }
 
     /// Returns the advice to wait if one of some members is in a site that is cut off. The usual advice, to remove what
     /// is down, would split the cluster.
@@ -40,8 +29,7 @@ struct SiteSurvey {
 
     /// Returns the sites, with what the members that have answered keep for them. O(sites × partitions × replicas).
     func statuses(from statistics: [NodeID: NodeStatistics]) -> [SiteStatus] {
-        let cut: [String] = cut
-        return names.map { name in
+        names.map { name in
             var site = SiteStatus(name: name, reachable: !cut.contains(name), localQuorum: hasLocalQuorum(in: name))
             for member in members where member.effectiveZone != name {
                 if statistics[member.id] == nil || !member.supports(.localQuorums) { site.allReported = false }
@@ -52,28 +40,6 @@ struct SiteSurvey {
             }
             return site
         }
-    }
-
-    /// The note for a cluster with local quorums in which one member's failure leaves a zone without them.
-    var frailty: String? {
-        let (ring, least): (HashRing, Int) = (view.ring, Site.leastOwners)
-        let frail: [String] = zones.filter { zone in
-            let site: Site = Site(zone: zone, in: ring)
-            return ring.partitions.contains { partition in
-                let replicas = ring.replicas(of: partition)
-                return replicas.prefix(replicas.ownerCount).count(where: site.contains) < least
-            }
-        }
-        guard zones.count > 1, !frail.isEmpty else { return nil }
-        var remedies: [String] = frail.compactMap { zone in
-            let lack: Int = least - members.count { $0.effectiveZone == zone && $0.effectiveState.isPlaced }
-            return lack > 0 ? "add \(Wording.count(lack, "member")) to \(zone)" : nil
-        }
-        if ring.configuration.replicas < least * zones.count || remedies.isEmpty {
-            remedies.append("move to a new cluster with --replicas \(least * zones.count)")
-        }
-        return "local quorums cannot outlast one member in \(Wording.sites(frail)), where some keys have fewer than "
-            + "\(least) owners: \(remedies.joined(separator: ", and "))"
     }
 
     func members(of zone: String) -> [NodeID] { members.filter { $0.effectiveZone == zone }.map(\.id) }

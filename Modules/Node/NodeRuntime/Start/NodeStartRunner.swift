@@ -131,13 +131,14 @@ struct NodeStartRunner {
         return try create(newCluster.membership, newCluster.configuration)
     }
 
-    /// Returns `nil` if the node has to wait before it takes the place of a member.
+    /// Returns `nil` if the node has to wait before it joins, or takes the place of a member.
     private func join(_ exchange: MembershipExchange, progress: inout StartProgress) async throws(StartFailure)
         -> NodeHome?
     {
         var membership = exchange.membership
         if membership[node] != nil {
             // This node is one of the founding members, so the cluster already has its record.
+            try checkZone(in: membership)
             membership.restart(node, bootID: UInt64.random(in: 0...UInt64.max), wasPublished: true, updateRecord)
         } else {
             // The seed may be on this machine, although other members are not.
@@ -150,7 +151,15 @@ struct NodeStartRunner {
             if waits, let refusal = Capabilities.directives.refusal(by: membership.records) {
                 throw .configuration("--join manual: \(refusal)")
             }
-            guard membership.enroll(try newRecord(waits ? .waiting : .joining, exchange.configuration)) else {
+            let record: Member = try newRecord(waits ? .waiting : .joining, exchange.configuration)
+            if !waits, replaced == nil,
+                let reason = ZoneRules.obstacle(
+                    toJoin: record, in: membership, replicas: exchange.configuration.replicas)
+            {
+                progress.waitsForOperator(reason, about: [])
+                return nil
+            }
+            guard membership.enroll(record) else {
                 throw .configuration(
                     "the cluster has no room for another member: its members, and the former ones whose places they have taken, are \(Membership.limit); let a member leave first"
                 )
@@ -176,9 +185,11 @@ struct NodeStartRunner {
         updateRecord(&record)
         try check(record)
         let known = try directory.membership()
-        if known.hasRemoved(node, consulting: exchanges.filter { $0.configuration == ring }.map(\.membership)) {
+        let others: [Membership] = exchanges.filter { $0.configuration == ring }.map(\.membership)
+        if known.hasRemoved(node, consulting: others) {
             throw StartFailure(.removed(directory: directory.path))
         }
+        try checkZone(in: known, consulting: others)
         // If no seed has resolved, the node has got a loopback address, which it must not announce to other machines.
         if configuration.hostFollowsSeeds { try await checkLoopback(among: known) }
         try await reconsiderReplacement(in: known)
@@ -194,6 +205,12 @@ struct NodeStartRunner {
             observers.observe(.start(.changed(changes)))
         }
         return home
+    }
+
+    private func checkZone(in known: Membership, consulting others: [Membership] = []) throws(StartFailure) {
+        if let reason = ZoneRules.refusal(ofRestart: node, in: configuration.zone, known: known, consulting: others) {
+            throw .configuration(reason)
+        }
     }
 
     private func checkLoopback(among membership: Membership) async throws(StartFailure) {

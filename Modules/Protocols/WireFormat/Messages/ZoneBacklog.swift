@@ -10,7 +10,7 @@ package struct ZoneBacklog: Hashable, Sendable {
     package var writes: UInt64
     /// For how long the oldest has waited, rounded up.
     package var seconds: UInt64
-    /// Whether some are older than the node's start, and so than ``seconds``.
+    /// Whether some may be older than the node's start. It knows neither the age nor the number of those.
     package var predatesStart: Bool
 
     package init(zone: String, writes: UInt64, seconds: UInt64, predatesStart: Bool) {

@@ -32,8 +32,8 @@ public final class ClusterView: Sendable {
     /// The same for local quorums.
     let refusalOfLocalQuorums: String?
     let site: Site
-    /// Whether the cluster has replicas for several sites, and all members of some zone cannot be reached.
-    let lacksSite: Bool
+    /// The sites of which no member can be reached.
+    let cutSites: [String]
     let standing: Standing
     let sick: SickList
     let distances: Distances
@@ -82,11 +82,9 @@ public final class ClusterView: Sendable {
             && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
         usesLeases = ring.members.map { $0.supports(.leases) }
         reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
-        lacksSite =
-            ring.configuration.replicas >= 2 * Site.leastOwners
-            && Dictionary(grouping: zip(ring.members, reachable), by: \.0.effectiveZone).values.contains {
-                !$0.contains(where: \.1)
-            }
+        cutSites = ring.siteLayout.sites.filter { [reachable] site in
+            !zip(ring.members, reachable).contains { $1 && $0.effectiveZone == site && $0.effectiveState != .waiting }
+        }
     }
 
     /// Returns whether a member can be reached, judged by this node's connection to it, or by gossip if it has had
