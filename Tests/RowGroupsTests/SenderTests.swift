@@ -64,6 +64,18 @@ import Testing
         #expect(wait(.seconds(5)) == ["unknown: unavailable", "renew at 0"])
     }
 
+    @Test(arguments: [false, true])
+    func `the answer to a ping shows a runner at work, but not that to an attempt which has timed out`(isPing: Bool) {
+        let attempt = last
+        wait(.seconds(5))
+        sender.submit(PendingRequest(request, of: 1, at: context.now), &context)
+        wait(.milliseconds(4900))
+        sender.tick(&context)
+        wait(.zero)
+        if !isPing { last = attempt }
+        #expect(answer(.declined(.occupied)) == [isPing ? "not applied: busy" : "not applied: unavailable"])
+    }
+
     @Test func `only a request that cannot have been applied ends when it is withdrawn`() {
         answer(Self.interrupted)
         sender.submit(PendingRequest(request, of: 1, at: context.now), &context)

@@ -35,6 +35,8 @@ struct GroupSender {
     private var lastFailure: GroupFailure = .timeout
     /// When a runner has last said that it is at work.
     private var lastWork: Instant?
+    /// The calls of the pings that the runner has not answered yet, in order.
+    private var pings: [UInt64] = []
     private var alarm: Instant?
 
     init(id: UInt64) {
@@ -86,10 +88,12 @@ struct GroupSender {
         silentTicks = 0
         ticksSinceAnswer = 0
         if answer.call == renewal { return finishRenewal(answer.kind, &context) }
-        guard let number = calls[answer.call] else {
+        if let index = pings.firstIndex(of: answer.call) {
+            // Only a ping shows work. An attempt is also declined as busy if its time has passed without a majority.
             if case .declined(let failure) = answer.kind, failure.kind == .busy { lastWork = context.now }
-            return
+            return pings.removeFirst(index + 1)
         }
+        guard let number = calls[answer.call] else { return }
         switch answer.kind {
         case .done(let output, let hasReceipt):
             if hasReceipt { acknowledged.append(number) }
@@ -137,7 +141,7 @@ struct GroupSender {
         if silentTicks > context.limits.silenceTicks {
             blameRunner(&context)
         } else if isWaiting || !acknowledged.isEmpty {
-            ask(.ping, &context)
+            pings.append(ask(.ping, &context))
         }
     }
 
@@ -230,7 +234,7 @@ struct GroupSender {
             hold(number, &context)
         }
         // The next renewal also drops the receipts whose acknowledgements only that runner has.
-        (runner, renewal, ticket, silentTicks) = (choice.best, nil, nil, 0)
+        (runner, renewal, ticket, silentTicks, pings) = (choice.best, nil, nil, 0, [])
     }
 
     /// Notes that an attempt may be applied, without an answer.
