@@ -25,6 +25,9 @@ package struct ArchiveHealth: Sendable {
     /// How long an archive may be without any status.
     private static let claimPatience: UInt64 = 150_000
 
+    private static let emptyLogbook: String =
+        "the archive's logbook has lost its data: if that lasts, run toystore repair --adopt-archive PLACE"
+
     /// This node's own setting.
     private let place: String?
     private var lastAnswer: ApplyAnswer?
@@ -41,8 +44,14 @@ package struct ArchiveHealth: Sendable {
     }
 
     package mutating func receive(_ answer: ApplyAnswer) {
-        if case .failed = answer { return }
+        if case .failed(let failure) = answer {
+            if failure.kind == .refused, hasSeenStatus { logbookLoss = failure.description }
+            return
+        }
         lastAnswer = answer
+        guard case .logbook(let report) = answer else { return }
+        if report.status != nil { hasSeenStatus = true }
+        logbookLoss = hasSeenStatus && report.status == nil ? Self.emptyLogbook : nil
     }
 
     package mutating func judge(as role: ClusterRole, with members: [Member], at time: UInt64) -> Verdict {
@@ -70,7 +79,7 @@ package struct ArchiveHealth: Sendable {
         verdict.archive = summary(of: report?.status, at: time)
         let isFirstCopy = report?.status?.whole == nil && report?.status?.lostTime ?? 0 == 0
         verdict.archive?.overdue = time > deadline || lacksWholePoints && !isFirstCopy
-        verdict.failure = report?.problem.map { HealthProblem(.archive, $0) }
+        verdict.failure = (report?.problem ?? logbookLoss).map { HealthProblem(.archive, $0) }
         verdict.disagreement = report.flatMap { Self.disagreement(of: $0.candidates(among: members), among: members) }
         if let refusal = Capabilities.snapshots.refusal(by: members) {
             verdict.standstill = HealthProblem(.archive, "nothing is archived, because \(refusal)")

@@ -147,6 +147,23 @@ private final class Electorate {
         #expect(ended == ArchiveHealth.Verdict())
     }
 
+    @Test(arguments: [false, true]) func `the check fails as soon as the logbook is found lost`(isEmpty: Bool) throws {
+        let cluster = try ArchivedCluster()
+        var health = ArchiveHealth(place: "/a")
+        func problems(after answer: ApplyAnswer) -> [String] {
+            health.receive(answer)
+            return health.judge(as: .ordinary, with: [], at: cluster.scheduler.time.wall).problems.map(\.message)
+        }
+        let empty = ApplyAnswer.logbook(try cluster.report())
+        #expect(problems(after: empty) == [])
+        cluster.start()
+        #expect(problems(after: .logbook(try cluster.report())) == [])
+        let loss: ApplyAnswer = isEmpty ? empty : .failed(ApplyFailure(.refused, "rebuild it with --adopt-archive"))
+        #expect(problems(after: loss).first?.contains("--adopt-archive") == true)
+        #expect(problems(after: empty).count == 1)
+        #expect(problems(after: .logbook(try cluster.report())) == [])
+    }
+
     @Test func `the first bases are shown while they advance`() throws {
         let cluster = try ArchivedCluster()
         try cluster.write("1", to: 0..<40)
