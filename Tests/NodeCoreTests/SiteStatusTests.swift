@@ -98,7 +98,8 @@ import WireFormat
     }
 
     @Test func `after a kill that has left no hints, it is unknown how far a site is behind`() throws {
-        let cluster = try sites(2, hosts: 6, replicas: 6)
+        let ring = try #require(RingConfiguration(partitions: 8, replicas: 6))
+        let cluster = try VirtualCluster.resting(6) { ($0.ring, $0.zones, $0.repair.period) = (ring, 2, .seconds(60)) }
         cluster.partition([1, 3, 5], from: [0, 2, 4])
         try write(0..<5, in: cluster)
         for host in [0, 2, 4] { cluster.crash(host) }
