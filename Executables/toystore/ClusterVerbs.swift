@@ -44,7 +44,7 @@ struct Status: Verb {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
         // These do not make a stop unsafe, and a restart may be their remedy.
-        let harmless: [HealthProblem.Kind] = check ? [] : [.archive, .trigger, .room, .access]
+        let harmless: [HealthProblem.Kind] = check ? [] : [.archive, .trigger, .room, .size, .access]
         let ignored: [String] = ignore + harmless.map(\.rawValue)
         var reasons: [String] = status.judgedProblems.filter { !ignored.contains($0.kind) }.map(\.message)
         if canStop, reasons.isEmpty, let lack = status.lackOfSpareCopy { reasons = [lack] }

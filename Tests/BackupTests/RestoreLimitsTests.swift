@@ -70,7 +70,7 @@ import Testing
     func `a member takes what the sides of a partition can write together`(space: Space) {
         let entries: [TransferEntry] = [
             entry("value", bytes: 7 << 20), entry("sum", siblings: 3, bytes: 6 << 20), entry("count", siblings: 2000),
-            entry("context", actors: 20_000), entry("beyond transfers", siblings: 36, bytes: 7 << 20),
+            entry("context", actors: 20_000), entry("nearly a record", siblings: 36, bytes: 7 << 20),
         ]
         #expect(response(to: entries, for: space) == .done)
     }
@@ -98,11 +98,11 @@ import Testing
     }
 
     @Test(arguments: [Space.objects, .quarantine])
-    func `several requests cannot add up to an object that no transfer carries`(space: Space) throws {
+    func `several requests cannot add up to an object that no record holds`(space: Space) throws {
         try store(entry("key", bytes: 2 << 20), in: space)
-        #expect(response(to: [entry("key", siblings: 60, bytes: 1 << 20, writer: 2)], for: space) == .done)
-        #expect(response(to: [entry("key", siblings: 62, bytes: 1 << 20, writer: 2)], for: space) == .overLimit([0]))
-        #expect(response(to: [entry("key", siblings: 64, bytes: 1 << 20, writer: 2)], for: space) == .done)
+        #expect(response(to: [entry("key", siblings: 62, bytes: 1 << 20, writer: 2)], for: space) == .done)
+        #expect(response(to: [entry("key", siblings: 253, bytes: 1 << 20, writer: 2)], for: space) == .done)
+        #expect(response(to: [entry("key", siblings: 254, bytes: 1 << 20, writer: 2)], for: space) == .overLimit([0]))
     }
 
     @Test func `several requests cannot add up to an object that the store cannot read`() throws {
@@ -121,7 +121,7 @@ import Testing
         #expect(response(to: [large]) == (count > 65_536 ? .overLimit([0]) : .done))
     }
 
-    @Test func `a request with a key beyond the size of a transfer is decoded`() throws {
+    @Test func `a request with a key of 70 MiB is decoded`() throws {
         let request: BackupRequest = BackupRequest(.quarantine([entry("key", siblings: 10, bytes: 7 << 20)]), to: .zero)
         var bytes: ByteBuffer = ByteBuffer()
         request.encode(into: &bytes)

@@ -173,6 +173,16 @@ prints '"balance":\{"N":"100"\}' export - --table copy
 stop "$pid"
 echo "a backup remembers that its tables are not of one instant"
 
+# A point's manifest and a standby's record that name a site.
+data=$(mktemp -d -p "$folder") subject=lacked-site
+tar -xzf "$root/Tests/EarlierReleases/lacked-site.tar.gz" -C "$data" || exit 1
+prints 'may lack local writes of the site west' archive "$data/archive"
+open standby
+prints 'may lack local writes of the site west' promote --no-archive
+prints '^milk$' get cart
+stop "$pid"
+echo "an archive and a standby remember the site that their point lacks"
+
 # The file `access` of format 1. Tokens do not depend on the secret, so any will do.
 data=$(mktemp -d -p "$folder")
 tar -xzf "$root/Tests/EarlierReleases/access.tar.gz" -C "$data" || exit 1

@@ -50,12 +50,14 @@ struct PointWriterTests {
         #expect(try sample.verify().losses.map(\.reason) == [expected])
     }
 
-    @Test func aRowOf16MiBComesBack() throws {
+    @Test func aRowOf130MiBComesBack() throws {
         let sample = try SampleArchive()
-        let large = ChangedRow(key: ByteBuffer(string: "b"), value: ByteBuffer(repeating: 7, count: 16 << 20))
+        let large = ChangedRow(key: ByteBuffer(string: "b"), value: ByteBuffer(repeating: 7, count: 130 << 20))
         try sample.addBases()
         try sample.addPoint { _, writes in writes = [(.keys, .changes, [ChangedRow("c", ""), large])] }
-        #expect(try sample.read([PartSelection(.keys)], at: 2) == [[ChangedRow("a", "1"), large, ChangedRow("c", "")]])
+        let isSame: Bool =
+            try sample.read([PartSelection(.keys)], at: 2) == [[ChangedRow("a", "1"), large, ChangedRow("c", "")]]
+        #expect(isSame)
     }
 
     @Test func onlyTheChangesSinceTheLastRoundHaveWeight() throws {

@@ -15,6 +15,7 @@ import WireFormat
     private func name(_ outcome: ControlCalls.Outcome?) -> String {
         switch outcome {
         case .report(let number, let report): "report \(number) \(report == nil ? "failed" : "answered")"
+        case .delivery(let number, let isStored): "delivery \(number) \(isStored ? "stored" : "failed")"
         case nil: "nothing"
         case .event(.exchangeAnswered): "exchange answered"
         case .event(.exchangeFailed): "exchange failed"

@@ -125,6 +125,26 @@ import WireFormat
         #expect(end.connection.closeReason == .malformed(.tooLarge("frame length", limit: 4000)))
     }
 
+    @Test func `a large frame leaves the queue to small ones, and only a second large one is busy`() throws {
+        let end: Embedded = try Embedded.opened()
+        let outcomes: [SendOutcome] = [40 << 20, 10, 17 << 20, 10].map { byteCount in
+            end.connection.send(kind: request, requestID: 1) { $0.writeRepeatingByte(1, count: byteCount) }
+        }
+        #expect(outcomes == [.queued, .queued, .busy, .queued])
+        #expect(end.connection.queuedByteCount == 40 << 20 + 20 + 3 * FrameHeader.overhead)
+    }
+
+    @Test(arguments: [false, true])
+    func `a frame above 72 MiB is sent only to an end that reads it`(reads: Bool) throws {
+        let end: Embedded = try Embedded(
+            acceptor: RPCAcceptor(hello: peer(here).adding(.largeFrames)) { _ in Recorder() })
+        try end.channel.writeInbound(frameBytes(.hello, 0, peer(there).adding(reads ? .largeFrames : []).encode))
+        let outcome: SendOutcome = end.connection.send(kind: request, requestID: 1) {
+            $0.writeRepeatingByte(1, count: 73 << 20)
+        }
+        #expect(outcome == (reads ? .queued : .tooLarge(limit: 72 << 20)))
+    }
+
     @Test func `the frame limit for clients is lower than for nodes, at both ends`() throws {
         var configuration = RPCConfiguration()
         configuration.frameLengthLimit = 1000

@@ -106,6 +106,21 @@ import Testing
         #expect(bench.machine.pending.isEmpty)
     }
 
+    @Test("A batch that fails twice is left to the next pass, and does not hold up the hints behind it")
+    func failingBatch() {
+        let bench = bench()
+        _ = bench.tell(.viewChanged(view(owners: [1, 2], holders: [1, 2])))
+        _ = bench.tell(.hintAdded(node(2)))
+        for (first, next) in [(1, 0), (4, 2)] as [(UInt64, UInt64)] {
+            _ = bench.tell(.stored(ticket(first), .hints(hints, next: nil)))
+            _ = bench.tell(.stored(ticket(first + 1), .loaded([.found(entry(1))], byteCount: 9)))
+            #expect(bench.tell(.answered(ticket(first + 2), .failed, byteCount: 1)).isEmpty)
+            #expect(bench.wait() == [.store(.scanHints(node(2), from: next, limit: 1024), ticket(first + 3))])
+        }
+        #expect(bench.tell(.stored(ticket(7), .hints([], next: nil))).isEmpty)
+        #expect(bench.wait() == [scan(8)])
+    }
+
     @Test("A hint that is added during a pass leads to another pass")
     func newHint() {
         let bench = bench()

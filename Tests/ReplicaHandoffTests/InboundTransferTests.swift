@@ -303,6 +303,17 @@ import Testing
         #expect(bench.wait() == [pull(2, at: 9)])
     }
 
+    @Test("After two timeouts, a pull waits long enough for a large object")
+    func longerTimeout() {
+        let bench = PullBench()
+        _ = bench.tell(.viewChanged(view(owners: [1], holders: [2])))
+        for seconds in [10, 10, 60] {
+            #expect(bench.machine.nextDeadline == bench.now.advanced(by: .seconds(seconds)))
+            #expect(bench.wait().isEmpty)
+            #expect(bench.wait() == [pull(2, at: 0)])
+        }
+    }
+
     @Test("A partition that was lost and comes back is read from the start, from all present holders")
     func regained() {
         let bench = PullBench()

@@ -54,6 +54,7 @@ struct Archive: Verb {
                         findings = listed.losses.isEmpty ? nil : listed
                     }
                     report.parts = ArchiveReport.Part.all(of: manifest, in: index, losses: findings?.losses ?? [])
+                    if !manifest.contents.lackedSites.isEmpty { report.lackedSites = manifest.contents.lackedSites }
                 } catch let failure as ArchiveFailure where verifies && failure.kind != .unavailable {
                     // The verdict names it, or the point was retired meanwhile.
                 }

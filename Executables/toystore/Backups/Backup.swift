@@ -2,6 +2,7 @@ import ArgumentParser
 import Backup
 import CommandSupport
 import DataBackups
+import NodeCore
 import PosixDisk
 import ProcessOutput
 import Ring
@@ -18,8 +19,9 @@ struct Backup: Verb {
             reads all of them back. It connects to every member. The backup replaces the one in the directory only \
             when it is finished; to keep that, run cp -al first. An interrupted backup keeps what it has copied.
 
-            Members may be down as long as the backup has a majority of the holders of every partition. Members with \
-            --engine memory have no files to copy, and a data directory must allow hard links.
+            Members may be down as long as the backup has a majority of the holders of every partition. Without a \
+            local quorum of each site, it names the site, exits with 1, and replaces no backup that has it. Members \
+            with --engine memory have no files to copy, and a data directory must allow hard links.
 
             All tables and all databases of the atomic Redis port are copied whole, as they are at one instant. If \
             that fails, it begins them again once, and then gives up. --member leaves both out.
@@ -34,8 +36,8 @@ struct Backup: Verb {
     var rate: ByteRate?
     @Flag(
         help: """
-            Finish the backup even if it lacks a majority of the holders of some partitions, data is lost, or the \
-            tables and databases are not of one instant. The backup records that.
+            Finish the backup even if it lacks a majority of the holders of some partitions or a site, data is lost, \
+            or the tables and databases are not of one instant. The backup records that.
             """)
     var partial = false
     @Flag(help: "Only check the backup in the directory, without a cluster. Exits with 1 if it is damaged.")
@@ -72,6 +74,12 @@ struct Backup: Verb {
         }
         try console.write(
             cluster.json ? report.json : report.text(for: console.screen), effect: " The backup is finished.")
+        guard report.lackedSites.isEmpty || partial else {
+            throw CommandFailure(
+                .no,
+                "the backup lacks \(Wording.sites(report.lackedSites)). Run it again once toystore status --check "
+                    + "passes, or accept such a backup with --partial.")
+        }
     }
 
     /// Whether the directory is that of a node, which has its tokens in a file with the same name as those of a backup.

@@ -5,6 +5,7 @@ import Coordinator
 import DataExports
 import FoundationEssentials
 import NodeCore
+import Ring
 import StateMachines
 
 /// Writes keys and their values to a file.
@@ -21,7 +22,8 @@ struct Export: Verb {
             toystore backup copies everything. --table writes one {"Item":…} on each line, in DynamoDB's JSON, \
             without the table's definition. It fails unless the items are of one instant.
 
-            Of a table or a database that has lost data, it writes what is left, names the gaps, and exits with 1.
+            Of a table or a database that has lost data, it writes what is left, names the gaps, and exits with 1. It \
+            does the same if it cannot read a local quorum of each site.
 
             A file whose name ends with .gz is compressed. If it is unfinished, --resume begins it again.
             """)
@@ -55,6 +57,8 @@ struct Export: Verb {
         var clusterIsUnchecked: Bool?
         /// The members that have not listed their keys, which a quorum of others has done. Absent if there are none.
         var missingMembers: [String]?
+        /// The sites whose local writes the export may lack. Absent if there are none.
+        var lackedSites: [String]?
         /// What the cluster has beside its keys. Absent if there is nothing, or if only a part was to be exported.
         var omittedTables: [String]?
         var omittedAtomicDatabases: [Int]?
@@ -140,7 +144,7 @@ struct Export: Verb {
             }
             let found: KeyExport.Outcome = try await export.write(to: file, kind, resuming: resume, on: console)
             report.exported = found.count
-            skipped = found.gaps
+            (skipped, report.lackedSites) = (found.gaps, found.lackedSites)
             if found.wasComplete { report.wasComplete = true }
             if found.isClusterUnchecked { report.clusterIsUnchecked = true }
             if !found.missingMembers.isEmpty { report.missingMembers = found.missingMembers }
@@ -164,8 +168,12 @@ struct Export: Verb {
         var report = report
         if !gaps.isEmpty { report.gaps = gaps }
         try show(report, after: kind, on: console)
+        let lack: [String] = report.lackedSites.map { [Wording.lack(of: $0, in: "the export")] } ?? []
         guard gaps.isEmpty else {
-            throw CommandFailure(.no, "the export has only what is left:\n" + gaps.joined(separator: "\n"))
+            throw CommandFailure(.no, "the export has only what is left:\n" + (gaps + lack).joined(separator: "\n"))
+        }
+        if let lack = lack.first {
+            throw CommandFailure(.no, "\(lack). For a whole one, export again once toystore status --check passes.")
         }
     }
 

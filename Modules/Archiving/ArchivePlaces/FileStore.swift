@@ -12,7 +12,7 @@ protocol FileStore: Sendable {
 /// What holds for the files of all places.
 enum FileRules {
     /// The most bytes that one call writes or reads.
-    static let byteLimit: Int = 256 << 20
+    static let byteLimit: Int = ObjectSize.envelopeLimit
 
     /// Returns whether a text is not empty, and has only `a-z`, `0-9` and `-`.
     static func isPlain(_ text: some StringProtocol) -> Bool {

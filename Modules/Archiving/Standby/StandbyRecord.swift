@@ -13,20 +13,26 @@ package struct StandbyRecord: Equatable, Sendable {
         let points: [Point.Details]
         let trouble: String?
         let streams: [String]
+        let lackedSites: [String]
 
         init(of record: StandbyRecord) {
             points = [record.reached, record.applying].compactMap { $0?.details }
             trouble = record.trouble
             streams = record.streams
+            lackedSites = record.lackedSites
         }
 
         init(fields: inout ByteBuffer) throws(DecodingFailure) {
             points = try fields.unpack()
             trouble = try fields.unpack()
             streams = try fields.unpack()
+            lackedSites = fields.readableBytes > 0 ? try fields.unpack() : []
         }
 
-        func encode(fields: inout ByteBuffer) { fields.pack(points, trouble, streams) }
+        func encode(fields: inout ByteBuffer) {
+            fields.pack(points, trouble, streams)
+            if !lackedSites.isEmpty { fields.pack(lackedSites) }
+        }
     }
 
     /// The most Unicode scalars of ``trouble``.
@@ -51,6 +57,8 @@ package struct StandbyRecord: Equatable, Sendable {
     package var trouble: String?
     /// The first tables of the last point that have a stream at the source.
     package var streams: [String] = []
+    /// The sites of the source whose local writes the last point may lack.
+    package var lackedSites: [String] = []
     /// Whether the promotion is decided. The record never changes afterwards.
     package var isPromoted: Bool = false
     /// Whether the promotion may leave data that is not that of one point.
@@ -80,6 +88,7 @@ package struct StandbyRecord: Equatable, Sendable {
         plain.applying = applying.map { Point(number: $0.number, time: $0.time) }
         plain.trouble = nil
         plain.streams = []
+        plain.lackedSites = []
         return plain
     }
 
@@ -151,6 +160,7 @@ extension StandbyRecord: Packable {
         if let last = details.points.last { applying?.details = last }
         trouble = details.trouble
         streams = details.streams
+        lackedSites = details.lackedSites
         guard Details(of: self) == details, self != inFirstFormat, streams.count <= Self.streamLimit,
             trouble?.utf8.count ?? 0 <= 4 * Self.troubleLimit
         else { throw .invalid("details") }

@@ -98,6 +98,7 @@ final class PointApplier {
                 lost = []
                 return link.update(record, then: next) { record in
                     record.finish()
+                    record.lackedSites = copy.plan.target.contents.lackedSites
                     let names = copy.plan.target.parts.filter(\.hasStream).map(\.name)
                     record.streams = Array(names.sorted().prefix(StandbyRecord.streamLimit))
                 }

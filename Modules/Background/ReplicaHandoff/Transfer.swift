@@ -99,4 +99,9 @@ public struct TransferConfiguration: Sendable {
         self.backoff = backoff
         self.bytesPerSecond = bytesPerSecond
     }
+
+    /// Returns the time after which the delivery of these entries counts as failed.
+    func timeout(delivering entries: [TransferEntry]) -> Duration {
+        entries.storedByteCount > ObjectSize.large ? max(requestTimeout, HandoffLimits.largeTimeout) : requestTimeout
+    }
 }

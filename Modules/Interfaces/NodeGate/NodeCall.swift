@@ -50,12 +50,13 @@ package struct NodeCall<Answer: Sendable> {
         }
     }
 
-    /// Gets the status, without the tables that the caller may not use.
+    /// Gets the status, without the tables that the caller may not use. Only an administrator gets the names of keys.
     package static func clusterStatus(for caller: Requester?) -> Self where Answer == ClusterStatus {
         Self(.status) { node, completion in
             node.clusterStatus { whole in
                 var status = whole
                 status.keepTables { caller?.mayUse(table: $0) ?? true }
+                if caller?.writablePrefixes != nil { status.removeKeys() }
                 completion(status)
             }
         }

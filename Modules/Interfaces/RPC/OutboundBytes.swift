@@ -10,6 +10,8 @@ struct OutboundBytes {
     private var tail = ByteBuffer()
     /// The number of bytes in ``pieces``.
     private var pieceByteCount = 0
+    /// The size of the one queued frame with a large object, or 0.
+    private(set) var largeByteCount: Int = 0
 
     /// The largest buffer that is kept for the next batch.
     private static let keptCapacity = 256 << 10
@@ -32,16 +34,28 @@ struct OutboundBytes {
         }
     }
 
-    /// Adds a frame whose payload `body` writes in place. If the frame is longer than `limit`,
-    /// removes it and returns `false`.
-    mutating func append(_ header: FrameHeader, lengthLimit limit: Int, _ body: (inout ByteBuffer) -> Void) -> Bool {
+    /// Adds a frame whose payload `body` writes in place. If the frame is longer than `limit`, or is the second large
+    /// one, removes it and returns why.
+    mutating func append(_ header: FrameHeader, lengthLimit limit: Int, _ body: (inout ByteBuffer) -> Void)
+        -> SendOutcome?
+    {
         let start = tail.writerIndex
         let byteCount = tail.writeFrame(header, body)
         guard byteCount - FrameHeader.lengthByteCount <= limit else {
             tail.moveWriterIndex(to: start)
-            return false
+            return .tooLarge(limit: limit)
         }
-        return true
+        // Groups and restores have their own allowance in the queue.
+        guard byteCount > ObjectSize.large, header.kind != .group, !header.kind.carriesRestores else { return nil }
+        guard largeByteCount == 0 else {
+            tail.moveWriterIndex(to: start)
+            return .busy
+        }
+        // Otherwise the next frames could make the buffer grow, and copy this one.
+        pieces.append(exchange(&tail, with: ByteBuffer()))
+        pieceByteCount += pieces[pieces.count - 1].readableBytes
+        largeByteCount = byteCount
+        return nil
     }
 
     /// Passes all buffers to `write` in order and becomes empty. Returns the last one for ``reuse(_:)``.
@@ -51,7 +65,7 @@ struct OutboundBytes {
             write(piece)
         }
         pieces.removeAll(keepingCapacity: true)
-        pieceByteCount = 0
+        (pieceByteCount, largeByteCount) = (0, 0)
         if tail.readableBytes > 0 {
             write(tail)
         }

@@ -5,12 +5,12 @@ public struct RPCConfiguration: Sendable {
     /// The largest frame that a client may send, by its length field: 16 MiB. Must be the same at every node
     /// and client of a cluster.
     public var frameLengthLimit = FrameHeader.defaultLengthLimit
-    /// The largest frame that a node may send, to another node or to a client: 72 MiB. This is far more than clients
+    /// The largest frame that a node may send, to another node or to a client: 272 MiB. This is far more than clients
     /// can create, because repair and handoff of existing data must always succeed. Must be the same at every node and
-    /// client of a cluster.
+    /// client of a cluster. With this default, a remote end that does not announce as much is sent at most 72 MiB.
     public var nodeFrameLengthLimit = FrameHeader.nodeLengthLimit
     /// The most bytes that are queued in one connection, not counting those in the channel: 32 MiB.
-    /// Beyond it a send is `busy`.
+    /// Beyond it a send is `busy`. One frame above 16 MiB that is written in place does not count.
     public var outboundByteLimit = 32 << 20
     /// The most bytes that are queued in one connection before it is open: 4 MiB.
     public var connectingByteLimit = 4 << 20
@@ -45,8 +45,8 @@ public struct RPCConfiguration: Sendable {
     /// Returns the limit for the frames of a kind. Those of groups have whole commands and replies of the atomic Redis
     /// port, and those of restores have whole objects.
     static func frameLimit(of kind: FrameKind, usual: Int) -> Int {
-        if kind == .group { return 4 * min(usual, .max / 4) }
-        return kind.carriesRestores ? max(usual, FrameHeader.restoreLengthLimit) : usual
+        if kind == .group { return max(usual, 4 * min(usual, FrameHeader.basicNodeLengthLimit)) }
+        return kind.carriesRestores ? max(usual, FrameHeader.nodeLengthLimit) : usual
     }
 
     /// Returns the highest limit of any kind.

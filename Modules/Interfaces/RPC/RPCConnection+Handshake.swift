@@ -89,6 +89,7 @@ extension RPCConnection {
     private func open(to remote: RemoteEnd) {
         self.remote = remote
         phase = .open
+        readsLargeFrames = remote.features.contains(.largeFrames)
         receivedLengthLimit =
             remote.role == .client ? configuration.frameLengthLimit : configuration.nodeFrameLengthLimit
         decoder.lengthLimit = RPCConfiguration.highestFrameLimit(usual: receivedLengthLimit)
@@ -124,7 +125,8 @@ extension RPCConnection {
         }
         // While the input is held, or a long frame arrives, the remote end's pings get no answers.
         let arriving: FrameKind? = decoder.incomplete?.header.kind
-        let delaysPings = isInputHeld || arriving == .group || arriving?.carriesRestores == true
+        let isLong: Bool = decoder.incomplete?.length ?? 0 > configuration.channelHighWatermark
+        let delaysPings = isInputHeld || isLong || arriving == .group || arriving?.carriesRestores == true
         if silentIntervals > 0 || delaysPings, outbound.byteCount < configuration.outboundByteLimit {
             pingID &+= 1
             outbound.append(FrameHeader(kind: .ping, requestID: pingID), payload: ByteBuffer(), copyFreeSize: .max)

@@ -36,6 +36,8 @@ public final class RPCConnection {
     let configuration: RPCConfiguration
     /// The largest frame that this end may send: the limit for a client is lower than for a node.
     private let sentLengthLimit: Int
+    /// Whether the remote end has the feature `largeFrames`.
+    var readsLargeFrames: Bool = false
     /// The largest frame that the remote end may send, unless it is for a group.
     var receivedLengthLimit: Int = Hello.frameLengthLimit
     let observer: RPCObserver?
@@ -119,7 +121,8 @@ public final class RPCConnection {
 
     /// Queues a frame whose payload `body` writes directly into the outbound buffer, without a copy.
     ///
-    /// The size of the frame is known only afterwards, so the queue may exceed its limit by this one frame.
+    /// The size of the frame is known only afterwards, so the queue may exceed its limit by this one frame. A frame
+    /// above 16 MiB is `busy` while another one is queued, and leaves the room in the queue to the smaller ones.
     public func send(
         kind: FrameKind, flags: FrameFlags = [], requestID: UInt64, _ body: (inout ByteBuffer) -> Void
     ) -> SendOutcome {
@@ -128,7 +131,7 @@ public final class RPCConnection {
         if let rejection = rejection(of: kind, byteCount: FrameHeader.overhead) { return rejection }
         let header = FrameHeader(kind: kind, flags: flags, requestID: requestID)
         let limit = lengthLimit(of: kind)
-        guard outbound.append(header, lengthLimit: limit, body) else { return .tooLarge(limit: limit) }
+        if let rejection = outbound.append(header, lengthLimit: limit, body) { return rejection }
         if flags.contains(.reply) {
             place?.answered()
         }
@@ -183,7 +186,9 @@ public final class RPCConnection {
     }
 
     private func lengthLimit(of kind: FrameKind) -> Int {
-        RPCConfiguration.frameLimit(of: kind, usual: sentLengthLimit)
+        let isBasic: Bool = sentLengthLimit == FrameHeader.nodeLengthLimit && !readsLargeFrames
+        return RPCConfiguration.frameLimit(
+            of: kind, usual: isBasic ? FrameHeader.basicNodeLengthLimit : sentLengthLimit)
     }
 
     private func rejection(of kind: FrameKind, byteCount: Int) -> SendOutcome? {
@@ -200,7 +205,7 @@ public final class RPCConnection {
         }
         // One large frame must not make those of all other groups fail. That of a restore can exceed the whole queue.
         let extra = kind == .group ? lengthLimit(of: kind) : kind.carriesRestores ? byteCount : 0
-        return outbound.byteCount + byteCount - extra <= limit ? nil : .busy
+        return outbound.byteCount - outbound.largeByteCount + byteCount - extra <= limit ? nil : .busy
     }
 
     @discardableResult

@@ -64,7 +64,7 @@ public struct ClientConfiguration: Sendable {
 
     /// The features that the client announces.
     var features: ProtocolFeatures {
-        let always: ProtocolFeatures = [.extensions, .farewell, .localQuorums]
+        let always: ProtocolFeatures = [.extensions, .farewell, .localQuorums, .largeFrames]
         return overridesLocalDefaults ? always.union([.readsLocally, .writesLocally]) : always
     }
 

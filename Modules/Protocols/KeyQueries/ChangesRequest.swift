@@ -18,6 +18,8 @@ public struct ChangesRequest: Hashable, Sendable {
     package var isExact: Bool = false
     /// Whether the client asks again at once. The node then answers in time to keep the client's cursor fresh.
     package var isRepeated: Bool = false
+    /// Whether the feed copies the cluster, and so needs the local writes of each site. It is not sent over RPC.
+    package var readsAllSites: Bool = false
 
     /// Creates a request, by default for nothing but a cursor that begins now.
     public init(
@@ -46,8 +48,20 @@ package struct ListedChanges: Equatable, Sendable {
     package var time: UInt64 = 0
     /// The number of members that did not answer the last round. It is not sent over RPC.
     package var silentMembers: Int = 0
+    /// What the round has done without, if the request ``ChangesRequest/readsAllSites``.
+    package var reach: FeedReach = FeedReach()
 
     package init(cursor: ChangeCursor) {
         self.cursor = cursor
     }
+}
+
+/// What the members that have answered a round of a feed are enough for.
+package struct FeedReach: Equatable, Sendable {
+    /// Whether they are known to be a majority of the replicas of each partition.
+    package var hasMajorities: Bool = false
+    /// The sites whose local writes they may lack.
+    package var lackedSites: [String] = []
+
+    package init() {}
 }

@@ -1,3 +1,5 @@
+import StateMachines
+
 /// The kind of a frame, one byte.
 ///
 /// 0 is not valid, so that a run of zeros is never a frame. 1 to 15 belong to the connection itself (handshake,
@@ -81,12 +83,11 @@ public struct FrameHeader: Hashable, Sendable {
     public static let overhead = lengthByteCount + byteCount
     /// The default limit for the length, which applies to frames from clients: 16 MiB.
     public static let defaultLengthLimit = 16 << 20
-    /// The largest length of a frame from a node, to another node or to a client: 72 MiB.
+    /// The largest length of a frame from a node, to another node or to a client: 272 MiB.
     ///
     /// Each coordinator limits the objects that clients write to 8 MiB. Merging those of several coordinators can give
-    /// larger ones, which still have to fit, as does a full handoff batch (64 MiB) with the rest of its message.
-    public static let nodeLengthLimit = 72 << 20
-    /// The largest length of a request of a restore or a follower: 272 MiB. That is the largest record of a store, with
-    /// the other keys of its batch.
-    package static let restoreLengthLimit: Int = 272 << 20
+    /// larger ones, so the largest record of a store has to fit, with the rest of its message.
+    public static let nodeLengthLimit: Int = ObjectSize.envelopeLimit
+    /// The same for a remote end without the feature `largeFrames`, which closes the connection at a longer frame.
+    package static let basicNodeLengthLimit: Int = 72 << 20
 }

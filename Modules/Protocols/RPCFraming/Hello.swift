@@ -41,6 +41,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let readsLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 512)
     /// The node has `--write local`.
     package static let writesLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 1024)
+    /// This end reads frames of a node up to ``FrameHeader/nodeLengthLimit``.
+    package static let largeFrames: ProtocolFeatures = ProtocolFeatures(rawValue: 4096)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

@@ -24,7 +24,7 @@ package enum Deflate {
     }
 
     /// Writes blocks without compression (RFC 1951, 3.2.4). zlib would copy the bytes once more for this.
-    private static func store(_ plain: ByteBuffer, into buffer: inout ByteBuffer) {
+    static func store(_ plain: ByteBuffer, into buffer: inout ByteBuffer) {
         var rest = plain
         buffer.reserveCapacity(
             minimumWritableBytes: plain.readableBytes + 5 * (plain.readableBytes / storedBlockLimit + 1))

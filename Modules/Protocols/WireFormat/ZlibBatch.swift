@@ -42,7 +42,8 @@ public struct ZlibBatch: Hashable, Sendable {
         entries.reduce(0) { $0 + ByteBuffer.varintByteCount(UInt64($1.readableBytes)) + $1.readableBytes }
     }
 
-    /// Writes the container, in time and space linear in the entries; about 10 ns per byte.
+    /// Writes the container, in time and space linear in the entries; about 10 ns per byte. Above 16 MiB, the
+    /// entries are not compressed.
     ///
     /// The entries must not exceed 1 GiB in total: the sender has to split them into batches.
     public func encode(into buffer: inout ByteBuffer) {
@@ -60,7 +61,12 @@ public struct ZlibBatch: Hashable, Sendable {
         precondition(byteCount <= greatestByteLimit, "a batch of \(byteCount) bytes exceeds the limit of 1 GiB")
         buffer.writeMultipleIntegers(magic, format, UInt32(byteCount), Deflate.checksum(of: plain), 0 as UInt32)
         let start = buffer.writerIndex
-        Deflate.compress(plain, into: &buffer)
+        // Compressing that much would hold up an event loop for seconds.
+        if byteCount > ObjectSize.large {
+            Deflate.store(plain, into: &buffer)
+        } else {
+            Deflate.compress(plain, into: &buffer)
+        }
         buffer.setInteger(UInt32(buffer.writerIndex - start), at: start - 4)
     }
 

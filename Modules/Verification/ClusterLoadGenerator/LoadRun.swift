@@ -64,6 +64,7 @@ package final class LoadRun: Sendable {
     /// Returns the zones of the targets that answer; `nil` if the routes have no zones. It asks each target for its ID,
     /// because a member can be reached at other addresses than the one that it advertises.
     package static func zones(ofTargetsOf plan: LoadPlan) async throws -> Set<String>? {
+        let plan: LoadPlan = await plan.resolvingNames()
         guard let routes = plan.routes, !routes.zones.isEmpty else { return nil }
         let dialer: PeerDialer = try dialer(for: plan) { _ in }
         var zones: Set<String> = []

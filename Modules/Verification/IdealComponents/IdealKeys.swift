@@ -7,6 +7,7 @@ import StateMachines
 /// Plain keys with one log, their listing and their feed, for tests and the simulator.
 package final class IdealKeys {
     package var silentMembers: Int = 0
+    package var reach: FeedReach = FeedReach()
     /// Runs before each query.
     package var willAnswer: () -> Void = {}
     private var objects: [String: Object] = [:]
@@ -45,6 +46,7 @@ package final class IdealKeys {
             page.changes = log[start..<end].map(state)
             page.hasMore = end < log.count
             page.silentMembers = silentMembers
+            if request.readsAllSites { page.reach = reach }
             return .changes(page)
         case .key:
             return .failed(.invalid("an archiver waits for no key"))

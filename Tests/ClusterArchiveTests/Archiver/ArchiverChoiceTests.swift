@@ -1,6 +1,7 @@
 import Causality
 import GroupSnapshots
 import IdealComponents
+import KeyQueries
 import NodeCore
 import Ring
 import StateMachines
@@ -234,6 +235,29 @@ private final class Electorate {
         cluster.heal()
         cluster.run(5)
         #expect(try judge().hasEnded && judge().verdict.problems.isEmpty)
+    }
+
+    @Test func `points go on without a site and name it, which fails the check and does not end a wait`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.start()
+        cluster.keys.silentMembers = 5
+        (cluster.keys.reach.hasMajorities, cluster.keys.reach.lackedSites) = (true, ["west"])
+        var wait = PointWait()
+        func judge() throws -> (sites: [String], problem: String?, hasEnded: Bool) {
+            _ = wait.isEnded(by: try cluster.wait { cluster.logbook.report(for: wait, then: $0) })
+            cluster.run(5)
+            let report = try cluster.wait { cluster.logbook.report(for: wait, then: $0) }
+            let archive = try cluster.open()
+            let manifest = try cluster.wait { archive.manifest(of: archive.index.points.count, then: $0) }
+            #expect(manifest.point.isWhole)
+            return (manifest.contents.lackedSites, report.problem, wait.isEnded(by: report))
+        }
+        let cut = try judge()
+        #expect(cut.sites == ["west"] && cut.problem?.contains("the site west") == true && !cut.hasEnded)
+        cluster.heal()
+        cluster.keys.reach.lackedSites = []
+        let whole = try judge()
+        #expect(whole.sites.isEmpty && whole.problem == nil && whole.hasEnded)
     }
 
     @Test func `a wait gets a point at once, also if the logbook loses its order`() throws {

@@ -25,6 +25,12 @@ import Testing
         #expect(site.cluster.ring.role == .standby)
     }
 
+    @Test func `a promotion knows the sites that its point lacks`() throws {
+        try site.followOnce()
+        try site.primary.archive.addPoint { draft, _ in draft.lackedSites = ["west"] }
+        #expect(try site.promote().record.lackedSites == ["west"])
+    }
+
     @Test func `a promotion completes the point in progress, applies the latest, and can be repeated`() throws {
         try fallBehind()
         try site.followOnce(dying: true)

@@ -169,9 +169,9 @@ import WireFormat
         #expect(ClusterRequest.answerByteLimit + around <= FrameHeader.nodeLengthLimit)
     }
 
-    @Test func `what five coordinators have let clients write under one key still fits into a handoff`() throws {
+    @Test func `what nine coordinators have let clients write under one key still fits into a handoff`() throws {
         var object = Object()
-        for index in 0..<5 {
+        for index in 0..<9 {
             let value = ByteBuffer(repeating: UInt8(index), count: SiblingLimits().objectBytes)
             _ = object.write(
                 .value(value, contentType: ""), expiry: 0, timestamp: HybridTimestamp(milliseconds: 1),
@@ -181,6 +181,8 @@ import WireFormat
         var bytes = ByteBuffer()
         HandoffRequest.deliver(entries: [entry], epoch: .zero).encode(into: &bytes)
         #expect(bytes.readableBytes <= FrameHeader.nodeLengthLimit)
-        #expect(try HandoffRequest(decoding: &bytes) == .deliver(entries: [entry], epoch: .zero))
+        #expect(bytes.readableBytes > 72 << 20, "so much is not compressed")
+        let isSame: Bool = try HandoffRequest(decoding: &bytes) == .deliver(entries: [entry], epoch: .zero)
+        #expect(isSame)
     }
 }

@@ -1,3 +1,4 @@
+import Ring
 import StateMachines
 
 extension ArchiveFailure {
@@ -29,6 +30,13 @@ extension ArchiveFailure {
 
     static let remnants: ArchiveFailure = ArchiveFailure(
         .foreign, "the place has files of an archive without its label: put the label back, or use an empty place")
+
+    /// Returns the trouble of a point that lacks some sites, or `nil` without any.
+    static func lack(ofSites sites: [String]) -> ArchiveFailure? {
+        guard !sites.isEmpty else { return nil }
+        let advice: String = "start the members that are down, or check the network"
+        return ArchiveFailure(.unavailable, "\(Wording.lack(of: sites, in: "the last restore point")): \(advice)")
+    }
 
     static func lostFiles(_ span: LostSpan) -> ArchiveFailure {
         let times = [span.first, span.last].map { Timestamp(milliseconds: $0).rfc3339 }

@@ -5,8 +5,8 @@ import WireFormat
 
 /// The compression, sealing and checksums of one archive. Its label gives it, in exchange for the right key.
 package struct ArchiveCodec: Sendable {
-    /// The most bytes in an envelope, before compression.
-    static let byteLimit: Int = 120 << 20
+    /// The most bytes in an envelope, before compression: the largest row, and a block before it.
+    static let byteLimit: Int = ObjectSize.limit + 2 << 20
     /// `TOYA`.
     private static let magic: UInt32 = 0x544f_5941
     private static let format: UInt8 = 1

@@ -37,7 +37,7 @@ package enum BlockKind: Int, Sendable, Packable {
 /// What a manifest says about a block.
 struct BlockEntry: ArchiveRecord {
     private static let boundBytes: Int = 64
-    private static let sizeLimit: Int = 1 << 28
+    private static let sizeLimit: Int = ObjectSize.envelopeLimit
 
     let part: PartID
     let kind: BlockKind

@@ -4,6 +4,8 @@ import TableItems
 /// The next manifest, while its point is being written. It begins with the parts of its parent, all of them readable.
 package struct PointDraft: Sendable {
     package let number: Int
+    /// The sites whose local writes the point may lack.
+    package var lackedSites: [String] = []
     private let parent: PointManifest?
     private var parts: [PartID: ArchivedPart] = [:]
     private var completedBases: Set<PartID> = []
@@ -87,6 +89,7 @@ package struct PointDraft: Sendable {
         contents.parentHeldUntil = parentHeldUntil
         contents.interval = Int(interval.nanoseconds / 1_000_000)
         contents.isCatalogueUnreadable = isCatalogueUnreadable
+        contents.lackedSites = lackedSites
         contents.files = files.compactMap { $0.keeping { parts[$0.part]?.isReadable == true } }
         let blocks = contents.files.flatMap(\.blocks)
         let byPart = Dictionary(grouping: blocks, by: \.part)

@@ -19,6 +19,8 @@ package struct PointManifest: Equatable, Sendable {
         /// The parts, in the order of their IDs.
         package internal(set) var parts: [ArchivedPart] = []
         package internal(set) var files: [DataFile] = []
+        /// The sites whose local writes the plain keys may lack, sorted. They are stored only if there are any.
+        package internal(set) var lackedSites: [String] = []
 
         var isWhole: Bool { !isCatalogueUnreadable && parts.allSatisfy(\.isRestorable) }
 
@@ -33,11 +35,13 @@ package struct PointManifest: Equatable, Sendable {
             changeWeight = try fields.unpack()
             parts = try fields.unpack()
             files = try fields.unpack()
+            if fields.readableBytes > 0 { lackedSites = try fields.unpack() }
         }
 
         package func encode(fields: inout ByteBuffer) {
             fields.pack(parentChecksum, parentHeldUntil, interval, isCatalogueUnreadable, roundTime, changeWeight)
             fields.pack(parts, files)
+            if !lackedSites.isEmpty { fields.pack(lackedSites) }
         }
     }
 

@@ -5,7 +5,8 @@ import StateMachines
 ///
 /// Several callers may add rows at once, if each waits for its completion. After a failure, every call fails.
 package final class PointWriter {
-    private static let rowLimit: Int = 64 << 20
+    /// The largest object, with room for its key.
+    private static let rowLimit: Int = ObjectSize.limit + 64 << 10
 
     private struct Lane: Hashable, Comparable {
         let kind: BlockKind

@@ -75,6 +75,8 @@ package struct ArchiveStatus: ArchiveRecord {
     package var lostTime: UInt64 = 0
     /// The time between two points. Release 0.6 does not tell it.
     package var interval: UInt64 = 10_000
+    /// The sites whose local writes the newest point may lack.
+    package internal(set) var lackedSites: [String] = []
 
     /// Whether everything can be restored at the newest point.
     package var isWhole: Bool { whole != nil && whole?.last == nil }
@@ -97,12 +99,14 @@ package struct ArchiveStatus: ArchiveRecord {
         storedBytes = try fields.unpack()
         gapCount = try fields.unpack()
         if fields.readableBytes > 0 { (lostTime, interval) = try (fields.unpack(), fields.unpack()) }
+        if fields.readableBytes > 0 { lackedSites = try fields.unpack() }
     }
 
     package func encode(fields: inout ByteBuffer) {
         fields.pack(place, archiver, newest, heldUntil, overdueAt, oldestTime, whole)
         fields.pack(unfinishedBases, copiedBytes, storedBytes, gapCount)
-        if lostTime > 0 || interval != Self().interval { fields.pack(lostTime, interval) }
+        if lostTime > 0 || interval != Self().interval || !lackedSites.isEmpty { fields.pack(lostTime, interval) }
+        if !lackedSites.isEmpty { fields.pack(lackedSites) }
     }
 
     func window(of span: RestorableSpan?) -> ClosedRange<UInt64>? {

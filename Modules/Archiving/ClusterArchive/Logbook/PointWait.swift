@@ -14,6 +14,7 @@ package struct PointWait: Sendable {
         // A logbook that was cleared or has gone back has lost the order.
         order = report.orderedPoint < order ?? 0 ? nil : order ?? report.orderedPoint
         guard let order, report.answeredPoint >= order else { return false }
-        return report.status?.isWhole == true || PlantedBug.partialPointEndsWait.isPlanted
+        return report.status?.isWhole == true && report.status?.lackedSites == []
+            || PlantedBug.partialPointEndsWait.isPlanted
     }
 }

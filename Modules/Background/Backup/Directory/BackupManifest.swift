@@ -59,6 +59,11 @@ public struct BackupManifest: Equatable, Sendable {
         Coverage(of: cluster.makeRing(), by: Set(members.filter(\.isSound).map(\.id)).subtracting(damaged))
     }
 
+    /// Returns the sites whose local writes a backup of all members may lack.
+    package func lackedSites(damaged: Set<NodeID> = []) -> [String] {
+        scope == nil ? coverage(damaged: damaged).lackedSites : []
+    }
+
     /// Returns whether this is a backup of a cluster.
     public func isOf(_ other: ClusterDescription) -> Bool {
         other.configuration.clusterID == cluster.configuration.clusterID

@@ -12,9 +12,12 @@ public struct Coverage: Equatable, Sendable {
     public private(set) var minority: PartitionSet
     /// The partitions without any.
     public private(set) var missing: PartitionSet
+    /// The sites without a local quorum of some partition. Writes that they have acknowledged alone may be missing.
+    package let lackedSites: [String]
 
     /// Computes the coverage by some members of a ring. O(partitions × replicas).
     public init(of ring: HashRing, by members: Set<NodeID>) {
+        lackedSites = ring.lackedSites { !members.contains($0) }
         let empty = PartitionSet.none(of: ring.configuration.partitions)
         (quorum, minority, missing) = (empty, empty, empty)
         for partition in ring.partitions {

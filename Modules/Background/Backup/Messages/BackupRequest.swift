@@ -176,7 +176,7 @@ extension BackupRequest {
     private static func decodeEntries(from buffer: inout ByteBuffer) throws(DecodingFailure) -> [TransferEntry] {
         try buffer.decodeList(limit: HandoffLimits.batchEntries, "entry count") {
             (buffer: inout ByteBuffer) throws(DecodingFailure) in
-            var bytes = try buffer.decodePrefixed(limit: FrameHeader.restoreLengthLimit, "entry")
+            var bytes = try buffer.decodePrefixed(limit: ObjectSize.batchLimit, "entry")
             let entry = try TransferEntry(decoding: &bytes)
             try bytes.decodeEnd("entry")
             return entry

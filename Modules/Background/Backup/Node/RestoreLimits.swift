@@ -9,8 +9,7 @@ import WireFormat
 /// The limits on what a restore may store under one key.
 ///
 /// The limits of writes do not apply: each side of a partition accepts writes up to them, and replicas merge the
-/// results. So a member takes any object that a store can hold. It only rejects a merge that the store could not read
-/// again, or that makes one object that is too large for a transfer out of two that are not.
+/// results. So a member takes any object that a store can hold. It only rejects a merge that the store could not hold.
 public struct RestoreLimits: Sendable {
     /// The limits of a member, which do not depend on its settings.
     package static let ofStore: RestoreLimits = RestoreLimits(valueBytes: CausalityLimits().valueBytes)
@@ -19,8 +18,6 @@ public struct RestoreLimits: Sendable {
     static let entryBytes: Int = WriteBatch.valueByteLimit - ByteBuffer.varintByteLimit
     /// The same for a member without the capability `largeRestores`, which closes the connection at a longer frame.
     static let earlierEntryBytes: Int = FrameHeader.defaultLengthLimit - (1 << 20)
-    /// The size in bytes to which merges may add up. It leaves room in a transfer for the other keys of a batch.
-    static let sumBytes: Int = TransferEntry.batchByteLimit - (1 << 20)
 
     /// The maximum size of a value that the store does not have yet, in bytes.
     package let valueBytes: Int
@@ -53,12 +50,7 @@ public struct RestoreLimits: Sendable {
         guard !ClosedKeys.contains(entry.key) else { return false }
         var merged = stored
         merged.merge(entry.object)
-        let readable: CausalityLimits = CausalityLimits()
-        let isBeyondSum: Bool = max(stored.encodedByteLimit, entry.object.encodedByteLimit) > Self.sumBytes
-        guard merged.siblings.count <= readable.siblings, merged.context.actorCount <= readable.actors,
-            merged.context.cloud.count <= readable.cloud,
-            merged.encodedByteLimit <= (isBeyondSum ? Self.entryBytes : Self.sumBytes)
-        else { return false }
+        guard merged.fitsRecord else { return false }
         return merged.siblings.allSatisfy { sibling in
             guard case .value(let bytes, _) = sibling.content else { return true }
             return bytes.readableBytes <= valueBytes || stored.siblings.contains(sibling)

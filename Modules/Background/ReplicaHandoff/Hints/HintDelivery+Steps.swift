@@ -178,7 +178,7 @@ extension HintDelivery {
         if !batch.isEmpty {
             let ticket = tickets.next()
             recipients[index].phase = .sending(
-                ticket, deadline: now.advanced(by: configuration.requestTimeout))
+                ticket, deadline: now.advanced(by: configuration.timeout(delivering: batch)))
             effects.emit(.send(.deliver(entries: batch, epoch: view.epoch), to: recipients[index].id, ticket))
         } else if !recipients[index].inFlight.isEmpty {
             drop(recipients[index].inFlight, for: index, into: &effects)
@@ -208,6 +208,7 @@ extension HintDelivery {
 
     /// Ends the current step and backs off. The pass continues at the listing that failed.
     mutating func fail(_ index: Int, at now: Instant) {
+        recipients[index].passOverBatchThatFailsAgain()
         recipients[index].phase = .idle
         recipients[index].inFlight = []
         recipients[index].interruptPass()

@@ -157,6 +157,16 @@ struct HintRecipient: Sendable {
         return true
     }
 
+    /// Leaves the batch in flight to the next pass if it has failed before, so that one key does not hold up the hints
+    /// behind it.
+    mutating func passOverBatchThatFailsAgain() {
+        guard case .sending = phase, backoff.failures > 0, let last = inFlight.last?.token,
+            let next = listing.first(where: { $0.token > last })?.token ?? nextListing
+        else { return }
+        pass = .running(from: next)
+        leaveHint()
+    }
+
     /// Interrupts the pass, if there is one. It will read the current listing again.
     mutating func interruptPass() {
         listing = []

@@ -68,6 +68,8 @@ struct PullSource: Sendable {
     private var backoff: Backoff = Backoff()
     /// Counts the passes after which only unsound copies were wanted. Unlike a failure, no batch makes up for those.
     private var futility: Backoff = Backoff()
+    /// The number of pulls that have timed out since the last batch.
+    private var timeouts: Int = 0
     /// The average size of a partition at the holder, in bytes, or `nil` before the holder has reported it.
     private(set) var bytesPerPartition: UInt64?
 
@@ -147,7 +149,10 @@ struct PullSource: Sendable {
             partitions: pass, from: position, byteLimit: context.configuration.batchBytes, known: known,
             epoch: view.epoch)
         let ticket: TransferTicket = context.tickets.next()
-        phase = .pulling(ticket, deadline: now.advanced(by: context.configuration.requestTimeout))
+        // The next entry may be too large for the usual time.
+        let timeout: Duration = max(
+            context.configuration.requestTimeout, timeouts > 1 ? HandoffLimits.largeTimeout : .zero)
+        phase = .pulling(ticket, deadline: now.advanced(by: timeout))
         effects.emit(.send(.pull(request), to: node, ticket))
     }
 
@@ -161,6 +166,7 @@ struct PullSource: Sendable {
             backOff(at: now, in: &context)
             return nil
         }
+        timeouts = 0
         let refusals: PartitionSet = pass.intersection(batch.refused)
         if !refusals.isEmpty { effects.emit(.exchangeNeeded(with: node)) }
         pass.subtract(refusals)
@@ -237,7 +243,9 @@ struct PullSource: Sendable {
 
     /// Fails a pull that has timed out.
     mutating func expire(at now: Instant, in context: inout InboundContext) {
-        if let timeout, timeout <= now { backOff(at: now, in: &context) }
+        guard let timeout, timeout <= now else { return }
+        timeouts += 1
+        backOff(at: now, in: &context)
     }
 
     /// Ends the current request, and delays the next. The pass continues at its cursor.

@@ -198,4 +198,6 @@ public enum HandoffLimits {
     /// The approximate maximum size of a batch in bytes. An entry that is larger is sent alone. Buffers grow in powers
     /// of two, so this leaves room for the last entry and the framing within 256 KiB.
     public static let batchBytes = 240 << 10
+    /// The time that a request gets if it may carry a large object.
+    static let largeTimeout: Duration = .seconds(60)
 }

@@ -281,7 +281,8 @@ struct PartitionPush: Sendable {
         _ tickets: inout TicketSource, into effects: inout Effects<TransferEffect>
     ) {
         let ticket = tickets.next()
-        let deadline = environment.now.advanced(by: environment.configuration.requestTimeout)
+        let entries: [TransferEntry] = if case .deliver(let entries, _) = request { entries } else { [] }
+        let deadline = environment.now.advanced(by: environment.configuration.timeout(delivering: entries))
         targets[index].request = (message, ticket, deadline)
         effects.emit(.send(request, to: targets[index].node, ticket))
     }

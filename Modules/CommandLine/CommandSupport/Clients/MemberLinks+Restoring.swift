@@ -19,15 +19,8 @@ extension MemberLinks {
             try await client.perform(read).values.map(\.written).max()
         }
         let cluster: ClusterDescription = try await bulk.describeCluster()
-        let start: UInt64 = max(HybridTimestamp(milliseconds: cluster.time), latest ?? .zero).rawValue
-        let actor: ActorID = ActorID(
-            node: NodeID(high: .random(in: 1...(.max)), low: .random(in: 1...(.max))), epoch: 1)
-        var object: Object = Object()
-        for (place, put) in puts.enumerated() {
-            object.write(
-                put.content, expiry: put.expiry.time(from: cluster.time),
-                timestamp: HybridTimestamp(rawValue: start &+ UInt64(place + 1)), seeing: put.seeing, as: actor)
-        }
+        let issuer: NodeID = NodeID(high: .random(in: 1...(.max)), low: .random(in: 1...(.max)))
+        let object: Object = Object(of: puts, by: issuer, after: latest, at: cluster.time)
         var session: RestoreSession = RestoreSession(ofNewWritesTo: cluster, timeout: timeout)
         do {
             try await carryOut(session.restore([TransferEntry(key: key, object: object)]), of: &session)

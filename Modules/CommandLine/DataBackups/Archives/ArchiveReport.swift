@@ -1,6 +1,7 @@
 import ClusterArchive
 import CommandSupport
 import ProcessOutput
+import Ring
 import StateMachines
 
 /// What an archive has, as text or as JSON.
@@ -102,6 +103,8 @@ package struct ArchiveReport: Encodable {
     let points: Int
     let partialPoints: Int
     let lastPoint: LastPoint?
+    /// The sites whose local writes the last point may lack. Absent if there are none.
+    package var lackedSites: [String]?
     package var parts: [Part] = []
     let namedBackups: [Named]
     /// The tables that were deleted or replaced.
@@ -173,6 +176,7 @@ package struct ArchiveReport: Encodable {
             let held = last.heldUntil == last.time ? "" : "still current "
             lines.append("last point: \(last.time), \(held)\(Quantity.seconds(last.ageSeconds)) ago")
         }
+        if let lackedSites { lines.append(Wording.lack(of: lackedSites, in: "the last point")) }
         let partial = partialPoints == 0 ? "" : ", \(partialPoints) of them partial"
         lines.append("size: \(Quantity.bytes(UInt64(bytes))) for \(Wording.count(points, "point"))\(partial)")
         return lines.map { $0 + "\n" }.joined()

@@ -53,6 +53,8 @@ package final class ArchiveSource: RestoreSource {
         self.label = label
         self.console = console
         point = found.report
+        let sites: [String] = found.manifest.contents.lackedSites
+        if !sites.isEmpty, wanted.contains(where: { $0.part.id == .keys }) { point.lackedSites = sites }
     }
 
     package var report: RestoreReport { RestoreReport(point) }

@@ -1,5 +1,7 @@
 import ClusterArchive
 import CommandSupport
+import Ring
+import StateMachines
 
 /// The point of an archive that a restore has used, as text or as JSON.
 struct PointReport: Encodable {
@@ -21,6 +23,8 @@ struct PointReport: Encodable {
     var timeToLiveOff: [String: String] = [:]
     /// The restored tables that had a stream, and have none now.
     var streamsOff: [String] = []
+    /// The sites whose local writes the restored plain keys may lack. Absent if there are none.
+    var lackedSites: [String]?
 
     init(
         _ point: PointName, of label: ArchiveLabel, heldUntil: UInt64, olderBecause: Reason?, namedBackup: String? = nil
@@ -47,6 +51,7 @@ struct PointReport: Encodable {
         case .earlierRestore: lines.append("an earlier restore into this cluster has chosen this point")
         case nil: break
         }
+        if let lackedSites { lines.append(Wording.lack(of: lackedSites, in: "this point")) }
         if expiredKeys > 0 { lines.append("\(Quantity.keys(expiredKeys)) expired before the restore") }
         return lines + streamsOff.map { TableDefinition.note(onStreamOf: $0) }
             + timeToLiveOff.map { "the time to live of \($0) is off; in the archive, it uses \"\($1)\"" }.sorted()

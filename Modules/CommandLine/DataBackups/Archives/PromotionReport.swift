@@ -1,5 +1,6 @@
 import ClusterArchive
 import CommandSupport
+import Ring
 import Standby
 import StandbyFollowing
 import StateMachines
@@ -15,6 +16,8 @@ package struct PromotionReport: Encodable {
     let unconfirmedMembers: [String]
     /// The first tables that had a stream at the source, and have none here.
     let streamsOff: [String]
+    /// The sites of the source whose local writes the point may lack. Absent if there are none.
+    let lackedSites: [String]?
 
     package init(_ record: StandbyRecord, setback: FollowFailure?, unconfirmed: [String]) {
         let isWhole = record.incompleteness == nil
@@ -24,6 +27,7 @@ package struct PromotionReport: Encodable {
         problem = setback?.description
         unconfirmedMembers = unconfirmed
         streamsOff = record.streams
+        lackedSites = record.lackedSites.isEmpty ? nil : record.lackedSites
     }
 
     package var text: String {
@@ -35,6 +39,7 @@ package struct PromotionReport: Encodable {
             lines.append("the cluster was promoted, although \(loss)")
             lines.append("data of the archive may be missing, and transactions, indexes and queues may be torn")
         }
+        if let lackedSites { lines.append(Wording.lack(of: lackedSites, in: "this point")) }
         if let problem { lines.append("the archive may have later changes, but \(problem)") }
         lines += streamsOff.map { TableDefinition.note(onStreamOf: $0) }
         if streamsOff.count == StandbyRecord.streamLimit { lines.append("the streams of further tables may be off") }

@@ -64,7 +64,7 @@ package struct BackupReport: Encodable {
         }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         cluster = manifest.cluster.name
         time = Quantity.time(manifest.cluster.time)
-        partitions = CoverageReport(manifest.coverage(damaged: damaged))
+        partitions = CoverageReport(of: manifest, damaged: damaged)
         damagedFiles = checked?.damagedFiles ?? []
         if manifest.isTorn { oneInstant = false }
         if !manifest.databases.isEmpty { atomicDatabases = manifest.databases.map { PartReport(part: .database($0)) } }
@@ -72,6 +72,9 @@ package struct BackupReport: Encodable {
         if !manifest.tables.files.isEmpty { tables = manifest.tables.files.map { PartReport(part: .table($0)) } }
         if !manifest.tables.omitted.isEmpty { omittedTables = manifest.tables.omitted }
     }
+
+    /// The sites whose local writes the backup may lack.
+    package var lackedSites: [String] { partitions.lackedSites ?? [] }
 
     private var parts: [PartReport] { (atomicDatabases ?? []) + (tables ?? []) }
 
@@ -102,12 +105,20 @@ struct CoverageReport: Encodable {
     let quorum: Int
     let minority: Int
     let missing: Int
+    /// The sites whose local writes the backup may lack. Absent if there are none.
+    let lackedSites: [String]?
 
-    init(_ coverage: Coverage) {
+    init(of manifest: BackupManifest, damaged: Set<NodeID>) {
+        let (coverage, sites): (Coverage, [String]) = (
+            manifest.coverage(damaged: damaged), manifest.lackedSites(damaged: damaged)
+        )
+        lackedSites = sites.isEmpty ? nil : sites
         (quorum, minority, missing) = (coverage.quorum.count, coverage.minority.count, coverage.missing.count)
     }
 
-    var text: String {
+    var text: String { quorumText + (lackedSites.map { Wording.lack(of: $0, in: "the backup") + "\n" } ?? "") }
+
+    private var quorumText: String {
         let total = quorum + minority + missing
         guard quorum < total else { return "the backup has a read quorum of all \(total) partitions\n" }
         var lines = "the backup has a read quorum of \(quorum) of \(total) partitions\n"

@@ -153,8 +153,17 @@ package struct BackupRun: Sendable {
         }
     }
 
-    /// Throws if a partial backup would destroy what may be the last whole copy of a table or a database.
+    /// Throws if a partial backup would destroy what may be the last copy of a site's writes, or the last whole copy of
+    /// a table or a database.
     private func check(_ manifest: BackupManifest, mayReplace earlier: BackupManifest) throws(CommandFailure) {
+        let sites: [String] = manifest.lackedSites().filter { !earlier.lackedSites().contains($0) }
+        guard sites.isEmpty || isPartial else {
+            directory.removeChunkedFiles(except: earlier.chunkedFiles)
+            throw CommandFailure(
+                .no,
+                "\(Wording.lack(of: sites, in: "a new backup")). The earlier backup in the directory is kept. "
+                    + "Use a new directory, or replace it with --partial.")
+        }
         let omitted = manifest.tables.omitted
         let tables = omitted.contains(BackedUpTables.all) ? earlier.tables.files.map(\.table) : omitted
         let parts = BackupPart.all(in: earlier).filter {

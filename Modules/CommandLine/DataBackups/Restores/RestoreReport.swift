@@ -49,7 +49,7 @@ package struct RestoreReport: Encodable {
     init(_ backup: CheckedBackup, read reader: BackupReader?) {
         cluster = backup.manifest.cluster.name
         time = Quantity.time(backup.manifest.cluster.time)
-        partitions = CoverageReport(backup.manifest.coverage(damaged: backup.damagedMembers))
+        partitions = CoverageReport(of: backup.manifest, damaged: backup.damagedMembers)
         if !backup.manifest.omittedDatabases.isEmpty { omittedAtomicDatabases = backup.manifest.omittedDatabases }
         if !backup.manifest.tables.omitted.isEmpty { omittedTables = backup.manifest.tables.omitted }
         if backup.manifest.isTorn { oneInstant = false }

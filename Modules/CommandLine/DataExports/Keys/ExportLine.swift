@@ -56,10 +56,12 @@ package struct ExportLine: Encodable {
         let next: String?
         /// The number of damaged keys that were left out so far; `nil` if there are none.
         var gaps: Int?
+        /// The sites whose local writes the keys so far may lack; `nil` if there are none.
+        var lackedSites: [String]?
     }
 
-    /// The maximum length of a line: the largest object that a message can have, in Base64.
-    static let byteLimit = 128 << 20
+    /// The maximum length of a line: the largest object in Base64, with the fields of its siblings.
+    static let byteLimit: Int = ObjectSize.limit * 3 / 2
 
     var export: Header?
     var key: String?

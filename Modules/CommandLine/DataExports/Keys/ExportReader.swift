@@ -104,7 +104,7 @@ package struct ExportReader {
             keyCount = 0
         } else if let checkpoint = line.checkpoint {
             if checkpoint.keys != keyCount { lacksLines = true }
-            defects = ExportDefects(gaps: checkpoint.gaps) ?? defects
+            defects = ExportDefects(gaps: checkpoint.gaps, lackedSites: checkpoint.lackedSites) ?? defects
             if checkpoint.next == nil { keyCount = nil }
         } else {
             keyCount? += 1

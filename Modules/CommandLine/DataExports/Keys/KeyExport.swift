@@ -7,6 +7,7 @@ import Hashing
 import NodeCore
 import Ring
 import StateMachines
+import Synchronization
 
 /// Writes the plain keys with a prefix to a file, with a checkpoint after each page of their listing.
 package struct KeyExport: Sendable {
@@ -23,12 +24,21 @@ package struct KeyExport: Sendable {
         var skipped: [String] = []
         /// The number of gaps that earlier runs have left.
         var skippedBefore: Int = 0
+        /// The sites whose local writes the file may lack, sorted; `nil` if there are none.
+        package var lackedSites: [String]?
 
         /// Sentences about both.
         package var gaps: [String] {
             let earlier: String = "an earlier run has left \(Wording.count(skippedBefore, "gap"))"
             return (skippedBefore > 0 ? [earlier] : []) + skipped
         }
+    }
+
+    /// The choice of quorums, which the concurrent reads of a run share.
+    private final class Sites: Sendable {
+        let reads: Mutex<SiteReads>
+
+        init(in ring: HashRing) { reads = Mutex(SiteReads(in: ring)) }
     }
 
     package let bulk: BulkClient
@@ -49,10 +59,12 @@ package struct KeyExport: Sendable {
     package func write(to file: String, _ kind: ExportTarget.Kind, resuming: Bool, on console: Console)
         async throws(CommandFailure) -> Outcome
     {
-        let header = try await header()
+        let cluster: ClusterDescription = try await bulk.describeCluster()
+        let header: ExportLine.Header = header(of: cluster)
         let target = try ExportTarget(file, kind, resuming: resuming, on: console)
         let start = try target.begin(with: header)
         var outcome = Outcome(count: start.checkpoint.keys, skippedBefore: start.checkpoint.gaps ?? 0)
+        outcome.lackedSites = start.checkpoint.lackedSites
         guard let cursor = start.checkpoint.next.flatMap({ UInt64($0) }) else {
             try target.finish()
             outcome.wasComplete = true
@@ -62,7 +74,8 @@ package struct KeyExport: Sendable {
         let advice = kind == .file ? "Continue the export with --resume." : "The export is incomplete."
         console.ifInterrupted(say: advice)
         do throws(CommandFailure) {
-            try await export(from: cursor, to: target, on: console, counting: &outcome)
+            let sites: Sites = Sites(in: cluster.makeRing())
+            try await export(from: cursor, to: target, at: sites, on: console, counting: &outcome)
             try target.finish()
         } catch {
             throw error.adding(advice)
@@ -70,8 +83,7 @@ package struct KeyExport: Sendable {
         return outcome
     }
 
-    private func header() async throws(CommandFailure) -> ExportLine.Header {
-        let cluster = try await bulk.describeCluster()
+    private func header(of cluster: ClusterDescription) -> ExportLine.Header {
         let token = Token(key: ByteBuffer(string: cluster.name), hash: cluster.configuration.hash)
         return ExportLine.Header(
             cluster: cluster.name, clusterID: "\(cluster.configuration.clusterID)", clusterToken: "\(token.value)",
@@ -80,21 +92,25 @@ package struct KeyExport: Sendable {
 
     /// Writes all pages from a cursor on. A page ends before what is damaged or lost, so the next one fails there.
     private func export(
-        from first: UInt64, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
+        from first: UInt64, to target: ExportTarget, at sites: Sites, on console: Console,
+        counting outcome: inout Outcome
     )
         async throws(CommandFailure)
     {
         var cursor: UInt64 = first
         while true {
             do throws(CommandFailure) {
-                return try await exportPages(from: &cursor, to: target, on: console, counting: &outcome)
+                return try await exportPages(from: &cursor, to: target, at: sites, on: console, counting: &outcome)
             } catch {
                 guard let (gap, last) = await findGap(at: cursor) else { throw error }
                 outcome.skipped.append(gap)
                 guard last < .max else {
                     let gaps: Int = outcome.skippedBefore + outcome.skipped.count
                     return try target.write(
-                        ExportLine(checkpoint: .init(keys: outcome.count, next: nil, gaps: gaps)).jsonLine)
+                        ExportLine(
+                            checkpoint: .init(
+                                keys: outcome.count, next: nil, gaps: gaps, lackedSites: outcome.lackedSites)
+                        ).jsonLine)
                 }
                 cursor = last + 1
             }
@@ -114,7 +130,8 @@ package struct KeyExport: Sendable {
 
     /// Writes pages, and moves the cursor behind each.
     private func exportPages(
-        from cursor: inout UInt64, to target: ExportTarget, on console: Console, counting outcome: inout Outcome
+        from cursor: inout UInt64, to target: ExportTarget, at sites: Sites, on console: Console,
+        counting outcome: inout Outcome
     ) async throws(CommandFailure) {
         let request: ListRequest = ListRequest(prefix: prefix, cursor: cursor, options: options)
         var count = outcome.count
@@ -123,13 +140,19 @@ package struct KeyExport: Sendable {
         defer { progress.clear() }
         let missing = try await bulk.forEachKey(from: request, on: console) {
             (key) async throws(CommandFailure) -> String? in
-            try await line(of: Key(bytes: key))
+            try await line(of: Key(bytes: key), at: sites)
         } collect: { (line: String) throws(CommandFailure) in
             try target.write(line)
             count += 1
         } finish: { (page) throws(CommandFailure) in
+            let lacked: [String] = sites.reads.withLock { reads in
+                reads.absent.formUnion(page.missing.map(\.id))
+                return reads.lackedSites
+            }
+            if !lacked.isEmpty { outcome.lackedSites = Set(lacked + (outcome.lackedSites ?? [])).sorted() }
             let checkpoint = ExportLine.Checkpoint(
-                keys: count, next: page.next.map { "\($0)" }, gaps: gaps > 0 ? gaps : nil)
+                keys: count, next: page.next.map { "\($0)" }, gaps: gaps > 0 ? gaps : nil,
+                lackedSites: outcome.lackedSites)
             try target.write(ExportLine(checkpoint: checkpoint).jsonLine)
             progress.show("\(Quantity.keys(count)) exported", part: BulkProgress.part(before: page.next))
             if page.next == nil { progress.clear() }
@@ -139,9 +162,20 @@ package struct KeyExport: Sendable {
     }
 
     /// Returns the line of a key, or `nil` if a read finds no value.
-    private func line(of key: Key) async throws(CommandFailure) -> String? {
+    private func line(of key: Key, at sites: Sites) async throws(CommandFailure) -> String? {
         let read = try await bulk.attempt(to: "read \(key.quoted)") { (client) async throws(ClientFailure) in
-            try await client.get(key.bytes, options: options)
+            while options.readLevel == nil, options.primaryRead == nil,
+                let wide = sites.reads.withLock({ $0.options(for: key.bytes) })
+            {
+                do throws(ClientFailure) {
+                    return try await client.get(key.bytes, options: wide)
+                } catch {
+                    guard case .failed(let failure) = error,
+                        sites.reads.withLock({ $0.note(failure, of: key.bytes, with: wide) })
+                    else { throw error }
+                }
+            }
+            return try await client.get(key.bytes, options: options)
         }
         return read.values.isEmpty ? nil : ExportLine(key, read.values, isHidden: read.latest == nil).jsonLine
     }

@@ -21,10 +21,13 @@ extension ObjectReader {
             scanned.damage = found.unknown.map { ScannedRange.Damage(token: $0, key: nil) }
             var (rest, left) = (found.keys[...], Self.rangeByteLimits)
             while !rest.isEmpty, left.sent > 0, left.read > 0 {
+                // The page may end before a large object, which would then be sent again for the next one.
+                func isDeferred(_ entries: [IndexEntry]) -> Bool { scan.includesValues && entries[0].isLarge }
+                if scanned.last != nil, isDeferred(rest[rest.startIndex].entries) { break }
                 var size: Int = 0
                 let count: Int = rest.prefix(128).prefix { key in
                     defer { size += key.entries[0].byteCount }
-                    return size < left.sent
+                    return size < left.sent && (size == 0 || !isDeferred(key.entries))
                 }.count
                 let batch = rest.prefix(count)
                 let (states, unreadable, bytes) = try copies(of: batch.flatMap(\.entries), whole: scan.includesValues)

@@ -23,12 +23,14 @@ public struct ControlCalls {
         case statistics(UInt64)
         /// To get the answer to a `CopyQuery` for an operator. The driver chooses the number.
         case report(UInt64)
+        /// To have the other node merge entries for an operator. The driver chooses the number.
+        case delivery(UInt64)
 
         /// The time after which the request has failed.
         public var timeout: Duration {
             switch self {
             case .exchange: .seconds(5)
-            case .handoff: .seconds(60)
+            case .handoff, .delivery: .seconds(60)
             case .statistics: .seconds(1)
             case .report: .seconds(2)
             }
@@ -43,6 +45,8 @@ public struct ControlCalls {
         case statistics(UInt64, NodeStatistics?)
         /// The requested report; `nil` if the request has failed.
         case report(UInt64, CopyReport?)
+        /// Whether the other node has the entries on disk.
+        case delivery(UInt64, isStored: Bool)
     }
 
     /// How to answer another node's request.
@@ -80,6 +84,7 @@ public struct ControlCalls {
         case .handoff(let ticket): .event(.handoffFailed(ticket))
         case .statistics(let number): .statistics(number, nil)
         case .report(let number): .report(number, nil)
+        case .delivery(let number): .delivery(number, isStored: false)
         }
     }
 
@@ -120,6 +125,8 @@ public struct ControlCalls {
                     return .report(number, nil)
                 }
                 return .report(number, report)
+            case .delivery(let number):
+                return .delivery(number, isStored: try HandoffResponse(decoding: &payload) == .delivered)
             }
         } catch {
             flaw = "\(error)"

@@ -34,6 +34,7 @@ final class Consumer {
     var checkCount: Int = 0
     /// The number of members that did not answer its last check; `nil` until one has ended.
     var silentMembers: Int?
+    var reach: FeedReach = FeedReach()
     /// Whether it is on the ``Watchlist``: nothing that concerns it was written since its last check began.
     var isWatched: Bool = false
     /// Whether its open read is the one of all owners.
@@ -59,7 +60,7 @@ final class Consumer {
         var page: ListedChanges = ListedChanges(cursor: cursor)
         page.time = time
         if case .queued = phase { page.hasMore = true }
-        page.silentMembers = silentMembers
+        (page.silentMembers, page.reach) = (silentMembers, reach)
         return .changes(page)
     }
 

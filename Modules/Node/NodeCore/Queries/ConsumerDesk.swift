@@ -197,6 +197,8 @@ final class ConsumerDesk {
         case .success(let states):
             var (page, caughtUp) = check.round.page(with: states)
             page.time = clock.time
+            page.reach = check.reach
+            consumer.reach = page.reach
             guard page.changes.isEmpty, now < (page.hasMore ? consumer.deadline : consumer.waitEnd) else {
                 return reply(.changes(page), to: slot)
             }

@@ -21,6 +21,13 @@ final class FeedCheck {
     private var begunCount: Int = 0
     private var byteCount: Int = 0
     private var hasFailed: Bool = false
+    /// The choice of quorums if the feed reads all sites, once the members have answered.
+    private var sites: SiteReads?
+    /// The options of the open reads that ask more than a majority, by their index. Never iterated.
+    private var wideReads: [Int: RequestOptions] = [:]
+    /// The indices of those that have failed, and are repeated with fewer owners.
+    private var repeats: [Int] = []
+    private var hasMajorities: Bool = false
 
     init(_ round: FeedRound, configuration: ListingConfiguration, at now: Instant) {
         self.round = round
@@ -54,21 +61,44 @@ final class FeedCheck {
     /// Returns the reads that may begin now, each with its index. They are strict, so that a consumer never gets a
     /// state that a later read would not know.
     func nextReads() -> [(index: Int, get: GetRequest)] {
+        if isAsking, round.request.readsAllSites {
+            sites = SiteReads(in: round.view.ring)
+            sites?.absent = Set(round.silent.map { round.view.ring.members[$0].id })
+            hasMajorities = sites?.hasMajorities == true
+        }
         let keys: [ByteBuffer] = keys ?? round.keys
         self.keys = keys
-        guard !hasFailed, byteCount < FeedRound.byteLimit else { return [] }
-        let indices: Range<Int> = begunCount..<min(responses.count + Self.window, keys.count)
-        begunCount = indices.upperBound
+        var indices: [Int] = exchange(&repeats, with: [])
+        if !hasFailed, byteCount < FeedRound.byteLimit {
+            let end: Int = min(responses.count + Self.window, keys.count)
+            indices += exchange(&begunCount, with: end)..<end
+        }
         let options: RequestOptions =
             PlantedBug.feedReadsOneReplica.isPlanted
             ? RequestOptions(read: .one) : RequestOptions(read: .quorum, sloppy: false)
-        return indices.map { ($0, GetRequest(key: keys[$0], options: options)) }
+        return indices.map { index in
+            wideReads[index] = sites?.options(for: keys[index])
+            return (index, GetRequest(key: keys[index], options: wideReads[index] ?? options))
+        }
     }
 
     func receive(_ response: KeyResponse, toRead index: Int) {
+        if let options = wideReads.removeValue(forKey: index), case .failed(let failure) = response,
+            let key = keys?[index],
+            sites?.note(RequestFailure(failure), of: key, with: options) == true
+        {
+            return repeats.append(index)
+        }
         responses[index] = response
         if case .found(let object) = response { byteCount += object.encodedByteLimit }
         if case .failed = response { hasFailed = true }
+    }
+
+    /// What the members that have answered the round and its reads are enough for.
+    var reach: FeedReach {
+        var reach: FeedReach = FeedReach()
+        (reach.hasMajorities, reach.lackedSites) = (hasMajorities, sites?.lackedSites ?? [])
+        return reach
     }
 
     var hasOpenReads: Bool { responses.count < begunCount }

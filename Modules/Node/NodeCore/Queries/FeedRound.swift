@@ -15,7 +15,7 @@ struct FeedRound {
     private static let reapingDistance: UInt64 = 3
 
     let view: ClusterView
-    private let request: ChangesRequest
+    let request: ChangesRequest
     private let formerMembers: Int
     /// The answers, by the index of their member.
     private var pages: [LogPage?]

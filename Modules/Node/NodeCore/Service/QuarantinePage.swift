@@ -95,3 +95,23 @@ extension TransferEntry {
         return values + [PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()))]
     }
 }
+
+extension Object {
+    /// Creates one copy with some puts of a key, in their order. Owners merge it whatever the limits of writes are.
+    ///
+    /// - Parameters:
+    ///   - issuer: A random ID for the dots, which no node has.
+    ///   - latest: The timestamp of the key's latest value, which the puts follow.
+    ///   - time: The cluster's time in milliseconds since 1970.
+    package init(of puts: some Sequence<PutRequest>, by issuer: NodeID, after latest: HybridTimestamp?, at time: UInt64)
+    {
+        self.init()
+        let start: UInt64 = max(HybridTimestamp(milliseconds: time), latest ?? .zero).rawValue
+        for (place, put) in puts.enumerated() {
+            write(
+                put.content, expiry: put.expiry.time(from: time),
+                timestamp: HybridTimestamp(rawValue: start &+ UInt64(place + 1)), seeing: put.seeing,
+                as: ActorID(node: issuer, epoch: 1))
+        }
+    }
+}

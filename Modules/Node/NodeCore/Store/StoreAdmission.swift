@@ -52,6 +52,8 @@ public struct StoreAdmission: Sendable {
 
 extension StoreOperation {
     private static let overhead: Int = 128
+    /// The most that one copy counts, so that a large one leaves room for the writes of other keys.
+    private static let copyByteLimit: Int = ObjectSize.large * 3 / 2
 
     /// The approximate size of the operation in memory, in bytes. O(siblings).
     var byteCount: Int {
@@ -60,9 +62,10 @@ extension StoreOperation {
         case .write(let write):
             return overhead + write.variableByteCount
         case .merge(_, let key, let object, _):
-            return object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {
+            let sum: Int = object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {
                 $0 + overhead + $1.content.byteCount
             }
+            return min(sum, Self.copyByteLimit)
         case .hint(_, _, let key), .dropHint(_, _, let key, _):
             return overhead + key.readableBytes
         case .dropIfUnchanged, .clearDirty, .reaping:

@@ -115,7 +115,9 @@ extension ObjectReader {
                         continue
                     }
                     // A whole page of large values would not fit into a frame.
-                    let isFull = byteCount >= byteLimit || found.count >= HandoffLimits.batchEntries / 2
+                    let isFull =
+                        byteCount >= byteLimit || found.count >= HandoffLimits.batchEntries / 2
+                        || entry.isLarge && !found.isEmpty
                     if isFull, entry.token != found.last?.token {
                         next = entry.token
                         if PlantedBug.transferSkipsAKey.isPlanted { next = entry.token + 1 }
@@ -212,6 +214,7 @@ extension ObjectReader {
                 loaded.append(.gone)
                 continue
             }
+            if found[0].isLarge, !loaded.isEmpty { break }
             byteCount += found[0].byteCount
             let result = try load(found[0], generation: generation)
             let mayRecover = isHandover && result == .unreadable && !isDestroyed(found[0])
@@ -250,6 +253,7 @@ extension ObjectReader {
         var loaded: [LoadedEntry] = []
         var byteCount = 0
         for hint in wanted where loaded.isEmpty || byteCount < byteLimit {
+            if !loaded.isEmpty, entries(of: hint.token).contains(where: \.isLarge) { break }
             let object: Object?
             do throws(StorageFailure) {
                 object = try read(token: hint.token, key: hint.key)

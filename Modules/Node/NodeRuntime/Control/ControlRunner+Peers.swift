@@ -39,6 +39,16 @@ extension ControlRunner {
         }
     }
 
+    /// Has an owner merge an entry. It may be this node. The completion gets whether the entry is on its disk.
+    func deliver(_ entry: TransferEntry, to node: NodeID, _ completion: @escaping @Sendable (Bool) -> Void) {
+        guard node != machine.view.own else { return storage.submit(.merge([entry])) { completion($0 == .done) } }
+        lastRequest += 1
+        deliveries[lastRequest] = completion
+        ask(.handoff(.deliver(entries: [entry], epoch: machine.view.ring.epoch)), of: node, for: .delivery(lastRequest))
+        carryOutEffects(at: Clock.now())
+        finishBatch()
+    }
+
     /// Exchanges memberships with a node that cannot read registers or groups, unless a member has some. This node's
     /// own store may have none of those keys, so it asks. If one has, the exchange times out, and the next handshake is
     /// rejected. A former member is always answered, or it could not end its departure.
@@ -73,7 +83,23 @@ extension ControlRunner {
             apply(ControlCalls.failure(of: purpose, to: node))
             return
         }
-        let outcome = peers?.send(to: node, kind: question.kind, requestID: number) { question.encode(into: &$0) }
+        guard case .handoff(.deliver(let entries, _)) = question, entries.storedByteCount > ObjectSize.large else {
+            return send(number, of: question.kind, to: node) { question.encode(into: &$0) }
+        }
+        // Gossip and the status need this event loop, and several owners may get the object at once.
+        storage.runOnTaskThread { _ in
+            var bytes: ByteBuffer = ByteBuffer()
+            question.encode(into: &bytes)
+            self.eventLoop.execute { [bytes] in
+                self.send(number, of: question.kind, to: node) { $0.writeImmutableBuffer(bytes) }
+                self.carryOutEffects(at: Clock.now())
+                self.finishBatch()
+            }
+        }
+    }
+
+    private func send(_ number: UInt64, of kind: FrameKind, to node: NodeID, _ body: (inout ByteBuffer) -> Void) {
+        let outcome = peers?.send(to: node, kind: kind, requestID: number, body)
         if outcome != .queued, let outcome = calls.notSent(number) {
             apply(outcome)
         }
@@ -84,6 +110,7 @@ extension ControlRunner {
         case .event(let event): pendingEvents.append(event)
         case .statistics(let number, let statistics): statisticsRequests.removeValue(forKey: number)?(statistics)
         case .report(let number, let report): reportRequests.removeValue(forKey: number)?(report)
+        case .delivery(let number, let isStored): deliveries.removeValue(forKey: number)?(isStored)
         }
     }
 }

@@ -48,6 +48,8 @@ final class ControlRunner: @unchecked Sendable {
     var statisticsRequests: [UInt64: @Sendable (NodeStatistics?) -> Void] = [:]
     /// The same for reports about copies.
     var reportRequests: [UInt64: @Sendable (CopyReport?) -> Void] = [:]
+    /// The same for deliveries.
+    var deliveries: [UInt64: @Sendable (Bool) -> Void] = [:]
     var lastRequest: UInt64 = 0
     /// The operators that wait for the outcome of a commit, by the number of their request.
     var commits: [UInt64: @Sendable (CommitOutcome) -> Void] = [:]
@@ -212,6 +214,8 @@ final class ControlRunner: @unchecked Sendable {
             self.statisticsRequests = [:]
             self.reportRequests.values.forEach { $0(nil) }
             self.reportRequests = [:]
+            self.deliveries.values.forEach { $0(false) }
+            self.deliveries = [:]
             self.commits.values.forEach { $0(.notWritten) }
             self.commits = [:]
             self.listings.values.forEach { $0(.failure(.stopped)) }

@@ -32,6 +32,8 @@ final class ResponseWriter {
             observers.observe(.message(.responseTooLarge(kind, limit: limit)))
             return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
         }
+        // If only this response is too large for the queue, the other requests keep their connection.
+        if outcome == .busy { return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 1000)) }
         return isFirstUnflushed(after: outcome)
     }
 

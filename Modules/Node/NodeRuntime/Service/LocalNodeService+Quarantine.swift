@@ -1,9 +1,11 @@
+import Causality
 import Coordinator
 import Hashing
 import NIOCore
 import NodeCore
 import ReplicaHandoff
 import Ring
+import StateMachines
 import Storage
 import Synchronization
 
@@ -73,21 +75,65 @@ extension LocalNodeService {
         }
         for (index, puts) in writes {
             serveInOrder(puts[...], completion: countdown.countDown) { failure in
-                failures.withLock { $0[index] = "\(failure)" }
+                failures.withLock { $0[index] = failure }
             }
         }
     }
 
     /// Sends each put when the one before it is answered. It goes on after a failure, because the last has the latest
-    /// value.
+    /// value. From the first one that exceeds the limits of writes on, they are merged instead.
     private func serveInOrder(
         _ puts: ArraySlice<PutRequest>, completion: @escaping @Sendable () -> Void,
-        onFailure: @escaping @Sendable (RequestFailure) -> Void
+        onFailure: @escaping @Sendable (String) -> Void
     ) {
         guard let put = puts.first else { return completion() }
         serve(.put(put)) { response in
-            if case .failed(let failure) = response { onFailure(failure) }
+            switch response {
+            case .failed(.tooLarge), .failed(.tooManySiblings):
+                return self.merge(puts, of: put.key) { failure in
+                    if let failure { onFailure(failure) }
+                    completion()
+                }
+            case .failed(let failure): onFailure("\(failure)")
+            default: break
+            }
             self.serveInOrder(puts.dropFirst(), completion: completion, onFailure: onFailure)
+        }
+    }
+
+    /// Gives the owners of a key some puts as one copy. Passes on the failure, if there is one.
+    private func merge(
+        _ puts: ArraySlice<PutRequest>, of key: ByteBuffer, completion: @escaping @Sendable (String?) -> Void
+    ) {
+        serve(.get(GetRequest(key: key, options: RequestOptions(read: .quorum, sloppy: false)))) { [control] response in
+            if case .failed(let failure) = response { return completion("\(failure)") }
+            let current: Object = if case .found(let object) = response { object } else { Object() }
+            let object: Object = Object(
+                of: puts, by: NodeID(high: .random(in: 1...(.max)), low: .random(in: 1...(.max))),
+                after: current.siblings.map(\.timestamp).max(), at: control.storage.time.milliseconds())
+            control.eventLoop.execute {
+                let view: ClusterView = control.machine.view
+                let replicas: ReplicaSet = view.ring.replicas(
+                    of: view.ring.partition(of: view.ring.tokenSpace.token(of: key)))
+                // While the partition moves, a read quorum need not meet a majority of its owners.
+                let isSettled: Bool =
+                    replicas.count == replicas.ownerCount && replicas.holderCount == replicas.ownerCount
+                let needed: Int = isSettled ? replicas.ownerCount / 2 + 1 : max(replicas.ownerCount, 1)
+                let stored: Atomic<Int> = Atomic(0)
+                let countdown: CountdownLatch = CountdownLatch(replicas.ownerCount) {
+                    let count: Int = stored.load(ordering: .acquiring)
+                    completion(
+                        count >= needed ? nil : "\(count) of the \(needed) owners that a large key needs have stored it"
+                    )
+                }
+                for owner in replicas.prefix(replicas.ownerCount) {
+                    let entry: TransferEntry = TransferEntry(key: key, object: object, generation: view.generation)
+                    control.deliver(entry, to: view.ring.members[Int(owner)].id) { isStored in
+                        if isStored { stored.add(1, ordering: .releasing) }
+                        countdown.countDown()
+                    }
+                }
+            }
         }
     }
 }

@@ -103,15 +103,18 @@ struct NodeAssembly {
             inventory: inventory, randomSeed: generator.next())
         let nextStart = NextStartWatch(configuration, name: name, logger: observers.log?.logger)
         let room = RoomWatch(name: name)
+        let largeKeys: LargeKeyWatch = LargeKeyWatch()
         loops[0].scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [security, name] _ in
             storage.tick()
             nextStart.tick(beside: storage)
             room.tick(at: control)
+            largeKeys.tick(beside: storage, in: control.machine.view.ring.tokenSpace)
             control.callAbsentMember()
             let lockouts: [HealthProblem] = (security?.lockouts() ?? []).map {
                 HealthProblem(.access, "\(name): \($0)")
             }
-            control.hostProblems = nextStart.problems + room.problems + seedWatch.problems + lockouts
+            control.hostProblems =
+                nextStart.problems + room.problems + largeKeys.problems + seedWatch.problems + lockouts
             backups.tick()
             service.archiveWatch.tick(at: service)
         }

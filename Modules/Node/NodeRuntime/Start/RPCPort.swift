@@ -65,7 +65,7 @@ struct RPCPort {
     private static func makeHello(
         for node: NodeID, _ configuration: ServerConfiguration, features: ProtocolFeatures = []
     ) throws(StartFailure) -> Hello {
-        var features: ProtocolFeatures = features.union(.localQuorums)
+        var features: ProtocolFeatures = features.union([.localQuorums, .largeFrames])
         if configuration.readsLocally { features.insert(.readsLocally) }
         if configuration.writesLocally { features.insert(.writesLocally) }
         do throws(DecodingFailure) {

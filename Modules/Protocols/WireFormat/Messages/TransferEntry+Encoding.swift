@@ -3,9 +3,9 @@ public import ReplicaHandoff
 public import StateMachines
 
 extension TransferEntry {
-    /// The maximum uncompressed size of the entries of one message: 64 MiB. This is far more than the target size of a
-    /// batch, because a single entry can be as large as clients have made it, and has to fit.
-    public static let batchByteLimit = 64 << 20
+    /// The maximum uncompressed size of the entries of one message: 268 MiB. This is far more than the target size of
+    /// a batch, because a single entry can be as large as a record of a store, and has to fit.
+    public static let batchByteLimit: Int = ObjectSize.batchLimit
 
     /// Writes key and object, and then the generation as a varint, unless it is the first.
     public func encode(into buffer: inout ByteBuffer) {

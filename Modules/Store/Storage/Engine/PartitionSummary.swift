@@ -1,5 +1,6 @@
 import PlantedBugs
 import Ring
+import StateMachines
 
 /// What the index has of one partition.
 public struct PartitionSummary: Hashable, Sendable {
@@ -13,6 +14,8 @@ public struct PartitionSummary: Hashable, Sendable {
     public var transientRecords = 0
     /// The highest sequence number that a record has had since the summary was first made, even if it is gone now.
     public var newestSequence: UInt64 = 0
+    /// The number of records for which ``IndexEntry/isLarge`` holds.
+    var largeRecords: Int = 0
 
     /// Creates the summary of an empty partition.
     public init() {}
@@ -35,6 +38,7 @@ struct PartitionSummaries: Sendable {
         all[index].digest &+= UInt64(truncatingIfNeeded: sign) &* slot.hash
         all[index].records += sign
         all[index].bytes += sign * slot.byteCount
+        if slot.byteCount > ObjectSize.large { all[index].largeRecords += sign }
         if slot.isDeleted || slot.ends { all[index].transientRecords += sign }
         all[index].newestSequence = max(all[index].newestSequence, slot.sequence)
     }

@@ -5,7 +5,7 @@ public struct WriteBatch: Sendable {
     /// The maximum size of a key, in bytes.
     public static let keyByteLimit = 65_535
     /// The maximum size of a value, in bytes.
-    public static let valueByteLimit = 256 << 20
+    public static let valueByteLimit: Int = ObjectSize.limit
     /// The maximum size of a batch in the log, in bytes.
     public static let byteLimit = 1 << 30
     /// The maximum number of operations in a batch.

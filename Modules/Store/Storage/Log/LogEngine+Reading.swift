@@ -42,7 +42,8 @@ extension LogEngine {
     private func findIfCached(
         _ candidate: Candidate, token: UInt64, key: ByteBuffer, in space: Space
     ) throws(StorageFailure) -> CachedRead {
-        guard !candidate.isGivenUp,
+        // Copying and checking a large record would hold up the caller as long as the disk does.
+        guard !candidate.isGivenUp, candidate.slot.byteCount <= ObjectSize.large,
             let bytes = try candidate.file.readIfCached(candidate.slot.byteCount, at: candidate.slot.offset)
         else { return .wouldBlock }
         switch candidate.examine(bytes, at: bytes.readerIndex, token: token, key: key) {

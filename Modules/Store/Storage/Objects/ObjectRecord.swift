@@ -59,6 +59,21 @@ struct ObjectRecord {
     }
 }
 
+extension Object {
+    /// Whether a record can hold the object, and be decoded again. A larger one would fail its whole batch.
+    package var fitsRecord: Bool {
+        let readable: CausalityLimits = CausalityLimits()
+        return siblings.count <= readable.siblings && context.actorCount <= readable.actors
+            && context.cloud.count <= readable.cloud
+            && ByteBuffer.varintByteLimit + encodedByteLimit <= ObjectSize.limit
+    }
+}
+
+extension StoreRefusal {
+    /// The refusal of an object that does not fit into a record.
+    static var exceedsRecord: StoreRefusal { .overLimit(.objectTooLarge(limit: ObjectSize.limit)) }
+}
+
 /// What an engine needs to know about these records.
 extension ObjectStore {
     /// Returns the state of a value that a release before 0.2 has stored (``LogEngine/Configuration/earlierState``).

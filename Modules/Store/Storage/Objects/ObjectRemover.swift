@@ -102,6 +102,7 @@ struct ObjectRemover {
                 && own.siblings.contains {
                     $0.content != .tombstone && !$0.isShrunken && !other.context.contains($0.dot)
                 }
+            guard other.fitsRecord else { return .refused(.exceedsRecord) }
             // The reserve is for this too, because a suspended store accepts no delete that could free space.
             guard batch.hasRoom(for: other.encodedByteLimit + (isUnknown ? own.encodedByteLimit : 0), .delete) else {
                 return .refused(.storage(.full))

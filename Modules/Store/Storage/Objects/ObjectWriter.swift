@@ -94,6 +94,7 @@ struct ObjectWriter {
         let dot = object.write(
             write.content, expiry: write.expiry.time(from: wall), timestamp: timestamp,
             seeing: write.seeing, as: ActorID(node: epochs.actor, epoch: epoch))
+        guard object.fitsRecord else { return .refused(.exceedsRecord) }
         if !copy.isKnown { countRebuiltCopy() }
         batch.put(object, epoch: epoch, token: write.token, key: write.key, replacing: copy.sequence, isNew: copy.isNew)
         return .written(object: object, dot: dot)
@@ -176,6 +177,7 @@ struct ObjectWriter {
         _ incoming: Object, key: ByteBuffer, replacing copy: Batch.LocalCopy, by merged: Object, wall: UInt64,
         in batch: inout Batch
     ) -> StoreRefusal? {
+        guard merged.fitsRecord else { return .exceedsRecord }
         let part: ReservePart? = ClosedKeys.contains(key) ? incoming.reservePart(isOwnWrite: false) : nil
         let use: SpaceUse = part != nil || incoming.siblings.allSatisfy { $0.content == .tombstone } ? .delete : .copy
         let byteCount: Int = incoming.encodedByteLimit
@@ -213,6 +215,7 @@ struct ObjectWriter {
         guard isMerged || !object.isSameState(as: before) else {
             return (outcome, object, object.hash(key: key), actor)
         }
+        guard object.fitsRecord else { throw .exceedsRecord }
         let byteCount = object.encodedByteLimit
         let part: ReservePart? = contextOfHead.flatMap { object.reservePart(isOwnWrite: object.context != $0) }
         let use: SpaceUse =

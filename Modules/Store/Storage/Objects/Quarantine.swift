@@ -18,6 +18,7 @@ struct Quarantine {
     func merge(_ object: Object, token: UInt64, key: ByteBuffer, into batch: inout Batch) throws(StorageFailure) {
         var merged = try kept(token: token, key: key, in: batch) ?? Object()
         merged.merge(object)
+        guard merged.fitsRecord else { throw .tooLarge(limit: ObjectSize.limit) }
         batch.quarantined[key] = merged
         let value = ObjectRecord(epoch: 0, object: merged).encoded()
         let hash = merged.hash(key: key)

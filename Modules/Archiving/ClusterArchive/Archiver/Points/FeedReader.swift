@@ -14,6 +14,8 @@ final class FeedReader {
 
     private(set) var cursor: ChangeCursor
     private(set) var hasCaughtUp: Bool = false
+    /// The sites whose local writes the pages so far may lack.
+    private(set) var lackedSites: Set<String> = []
     private let context: ArchiverContext
     private let deadline: Instant
     private var goal: ListedChanges?
@@ -29,10 +31,12 @@ final class FeedReader {
     static func page(
         after cursor: ChangeCursor?, in context: ArchiverContext, then next: @escaping SourceCompletion<ListedChanges>
     ) {
-        context.node.perform(.changes(ChangesRequest(cursor: cursor, limit: context.limits.pageKeys))) { answer in
+        var request: ChangesRequest = ChangesRequest(cursor: cursor, limit: context.limits.pageKeys)
+        request.readsAllSites = true
+        context.node.perform(.changes(request)) { answer in
             guard case .changes(let page) = answer else { return next(.failure(SourceFailure(answer))) }
             // A feed goes on without a minority of the members, even if they are a majority of some key's owners.
-            guard 2 * page.silentMembers < context.node.ownerCount else {
+            guard 2 * page.silentMembers < context.node.ownerCount || page.reach.hasMajorities else {
                 let reason = "\(page.silentMembers) of the members did not answer"
                 return next(.failure(SourceFailure(kind: .unavailable, reason: reason)))
             }
@@ -64,6 +68,7 @@ final class FeedReader {
         hasCaughtUp = !page.hasMore || reachesGoal(page) || PlantedBug.pointLagsBehindFeed.isPlanted
         cursor = page.cursor
         pageCount += 1
+        lackedSites.formUnion(page.reach.lackedSites)
         var rows = page.changes.map { $0.row(at: page.time) }
         if PlantedBug.deletedKeyStaysArchived.isPlanted { rows.removeAll { $0.value == nil } }
         return OpenPoint.Changes(parts: [(.keys, rows)], isLast: hasCaughtUp || deadline <= context.now)

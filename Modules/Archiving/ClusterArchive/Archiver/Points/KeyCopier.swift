@@ -16,7 +16,9 @@ struct KeyCopier {
         after text: String?, through node: any ArchiverPort, then next: @escaping (String?) -> Void
     ) {
         guard let cursor = text.flatMap(ChangeCursor.init(text:)) else { return next(nil) }
-        node.perform(.changes(ChangesRequest(cursor: cursor, limit: 1))) { answer in
+        var request: ChangesRequest = ChangesRequest(cursor: cursor, limit: 1)
+        request.readsAllSites = true
+        node.perform(.changes(request)) { answer in
             guard case .changes(let page) = answer, page.changes.isEmpty, !page.hasMore else { return next(nil) }
             next(page.cursor.text)
         }
@@ -66,6 +68,7 @@ struct KeyCopier {
             } else if !feed.hasCaughtUp {
                 point.markBehind(.keys, after: failure)
             }
+            point.draft.lackedSites = feed.lackedSites.sorted()
             next(.success(feed.cursor.text))
         }
         point.copyChanges(as: .changes(.keys), from: feed.read, start: start, then: followed)

@@ -147,7 +147,9 @@ final class PointJob {
         let isAhead = chain.checkpoint.heldUntil > time + Self.skew
         return Outcome(
             chain: chain, began: began, storedBytes: storedBytes, hasMoreSlices: point.hasMoreSlices,
-            trouble: isAhead ? ArchiveFailure.futurePoints : point.trouble)
+            trouble: isAhead
+                ? ArchiveFailure.futurePoints
+                : point.trouble ?? ArchiveFailure.lack(ofSites: manifest.contents.lackedSites))
     }
 }
 
@@ -156,6 +158,7 @@ extension PointManifest {
     fileprivate func repeats(_ parent: PointManifest) -> Bool {
         contents.files.isEmpty && contents.interval == parent.contents.interval
             && contents.isCatalogueUnreadable == parent.contents.isCatalogueUnreadable
+            && contents.lackedSites == parent.contents.lackedSites
             && parts.elementsEqual(parent.parts) { $0.repeats($1) }
     }
 }

@@ -116,6 +116,7 @@ final class ChainPublisher {
             $0 + $1.last - $1.first + UInt64(chain.manifest?.contents.interval ?? 0)
         }
         status.interval = context.settings.interval.wholeMilliseconds
+        status.lackedSites = chain.manifest?.contents.lackedSites ?? []
         status.storedBytes = chain.checkpoint.storedBytes
         let parts = chain.manifest?.parts ?? []
         status.unfinishedBases = parts.count { $0.base == nil }
