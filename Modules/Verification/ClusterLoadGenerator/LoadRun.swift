@@ -66,9 +66,10 @@ package final class LoadRun: Sendable {
     package static func zones(ofTargetsOf plan: LoadPlan) async throws -> Set<String>? {
         let plan: LoadPlan = await plan.resolvingNames()
         guard let routes = plan.routes, !routes.zones.isEmpty else { return nil }
-        let dialer: PeerDialer = try dialer(for: plan) { _ in }
+        var dialer: PeerDialer = try dialer(for: plan) { _ in }
         var zones: Set<String> = []
         for target in plan.targets {
+            dialer.hostName = plan.hostNames[target]
             let connection: RPCClientConnection? = try? await RPCClientConnection.connect(
                 to: target, with: dialer, on: MultiThreadedEventLoopGroup.singleton.any())
             let id: NodeID? = await connection?.remote()?.nodeID
