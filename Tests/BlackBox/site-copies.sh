@@ -60,7 +60,7 @@ for reader in 'restore lacking' 'import lacking.jsonl' 'restore earlier'; do
 done
 serve 10
 at 10 background follower "$toystore" restore earlier --follow
-eventually holds ".standby.point >= $point" at 10 "$toystore" status --check
+eventually holds ".standby.point >= $point" at 10 "$toystore" status
 at 10 refused 0 "$lack" "$toystore" promote
 at 10 prints '^2$' "$toystore" get late
 echo "a restore, an import and a promotion say so too"
