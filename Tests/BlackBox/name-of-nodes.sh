@@ -35,6 +35,7 @@ login=(--token-file token --tls-ca ca.pem)
 for node in other.test 127.0.0.1; do refused 3 'TLS has failed' "$toystore" put key value --node "$node" "${login[@]}"; done
 refused 2 'is about one node' admin leave --when-removed --node all.test
 prints 'n2 stays a member' admin leave --when-removed --node one.test
+succeeds admin backup backup --node all.test
 echo "TLS checks the name, and a command about one node takes only a name of one"
 
 bench=("$toystore-bench" load "${login[@]}" --mix put --keys 100 --connections 3 --in-flight 1 --warmup 0s)

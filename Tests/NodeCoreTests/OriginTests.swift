@@ -11,7 +11,8 @@ import Testing
     func `a node with any local default names itself in the atomic operations that it forwards`(
         reads: Bool, writes: Bool
     ) throws {
-        var (configuration, effects) = (ShardConfiguration(), Effects<RequestEffect>())
+        var configuration = ShardConfiguration()
+        var effects = Effects<RequestEffect>()
         (configuration.readsLocally, configuration.writesLocally, configuration.leaseDuration) = (reads, writes, 0)
         let view = try RequestShardTests.Run.view(version: Member.ownSoftwareVersion)
         var shard = RequestShard(configuration: configuration, view: view)

@@ -1,3 +1,4 @@
+import AntiEntropy
 import Coordinator
 import Ring
 import StateMachines
