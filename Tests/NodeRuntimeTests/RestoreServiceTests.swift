@@ -68,7 +68,8 @@ import Testing
         #expect(byAge(restored) == byAge(object))
     }
 
-    @Test func `a key stays in the quarantine if one of its values cannot be restored, and gets the later ones`()
+    @Test(arguments: [true, false])
+    func `values beyond the limits of writes leave the quarantine, unless too few owners can take them`(hasQuorum: Bool)
         async throws
     {
         var object = Object()
@@ -77,7 +78,8 @@ import Testing
                 .value(ByteBuffer(string: value), contentType: ""), timestamp: HybridTimestamp(milliseconds: number),
                 seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 0, low: number), epoch: 1))
         }
-        let cluster = try await LocalCluster(1) { $0.valueByteLimit = 4 }
+        let cluster = try await LocalCluster(hasQuorum ? 1 : 2) { $0.valueByteLimit = 4 }
+        if !hasQuorum { await cluster.nodes[1].stop(grace: .milliseconds(50)) }
         let (server, entry) = (cluster.nodes[0].server, TransferEntry(key: ByteBuffer(string: "cart"), object: object))
         await withCheckedContinuation { done in
             server.control.storage.submit(.reaping(.quarantine([entry]))) { _ in done.resume() }
@@ -85,8 +87,8 @@ import Testing
         let page = await withCheckedContinuation { done in
             server.quarantine(QuarantineRequest(action: .restore)) { done.resume(returning: $0) }
         }
-        #expect(page.failure != nil && page.quarantined == 1)
-        #expect(await cluster.nodes[0].get("cart") == ["fits"])
+        #expect((page.failure == nil) == hasQuorum && page.quarantined == (hasQuorum ? 0 : 1))
+        if hasQuorum { #expect(await cluster.nodes[0].get("cart")?.sorted() == ["fits", "too large"]) }
         await cluster.stop()
     }
 }
