@@ -59,7 +59,10 @@ full() {
     eventually trouble write_old_values
 }
 
-for name in n4 n5 n6; do mkdir "$name" && mount -t tmpfs -o size=256m none "$name" || fail "no tmpfs can be mounted"; done
+for name in n4 n5 n6; do
+    mkdir "$name"
+    mount -t tmpfs -o size=256m none "$name" || fail "no tmpfs can be mounted"
+done
 echo +0 >clock
 start_at_site() {
     local library=''

@@ -80,7 +80,8 @@ struct CopyChecker {
         guard let dot = key.writes[number].dot else { return nil }
         let members = world.evidence.changes.fewestMembers ?? world.hosts.count { !$0.isClone }
         // Forced removals on both sides of a partition can together leave fewer members than either plan has shown.
-        let wanted = min(min(key.writes[number].copies, members) - disksLost, world.lastMergedRing?.members.count ?? .max)
+        let wanted = min(
+            min(key.writes[number].copies, members) - disksLost, world.lastMergedRing?.members.count ?? .max)
         let found = copies.count { $0.mayHave(dot) }
         guard found < wanted else { return nil }
         return Violation(

@@ -42,7 +42,9 @@ struct SiteScript {
 
     static func run(_ way: Way, seed: UInt64) -> Violation? {
         let evicts: Bool = [.eviction, .slowReturn, .longCut].contains(way)
-        let sites = SiteCluster(sizes: evicts ? [5, 3] : [3, 3], seed: seed) {
+        // A site of three would be spared in any case, because an eviction would shrink it.
+        let sizes: [Int] = way == .slowReturn ? [5, 4] : evicts ? [5, 3] : [3, 3]
+        let sites = SiteCluster(sizes: sizes, seed: seed) {
             ($0.repair.period, $0.reaping.period) = (nil, way == .longCut ? .seconds(60) : nil)
             if evicts { ($0.evictAfter, $0.hintLimit) = (.seconds(30), hintLimit) }
         }
