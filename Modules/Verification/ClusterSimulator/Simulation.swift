@@ -67,7 +67,7 @@ public final class Simulation {
     /// gives each seed another run, as does any change of a protocol.
     init(_ options: RunOptions, adjust: (inout WorkloadOptions) -> Void) {
         var options: RunOptions = options
-        let sites: SiteLayout? = SiteLayout.draw(for: &options)
+        let sites: RunSites? = RunSites.draw(for: &options)
         self.options = options
         listing = ListingClient(seed: options.seed)
         var generator = SeededGenerator(seed: options.seed)

@@ -13,7 +13,7 @@ public struct WorldOptions: Sendable {
     /// The number of zones, to which hosts are assigned in turn; 0 for none.
     public var zones = 0
     /// The sites of a ``Simulation``, which are its ``zones``.
-    var sites: SiteLayout?
+    var sites: RunSites?
     /// Whether the nodes have `--read local` and `--write local`.
     var isLocalByDefault: Bool = false
     /// The number of request shards of each node.

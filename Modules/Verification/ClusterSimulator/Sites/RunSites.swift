@@ -7,7 +7,7 @@ import StateMachines
 ///
 /// To the clients of one site, local quorums promise what usual ones do with three replicas. So the same clients and
 /// checkers serve for both. ``SiteDrill`` has the clients that share keys between sites.
-struct SiteLayout: Sendable {
+struct RunSites: Sendable {
     let count: Int
     /// The time that a packet takes at least from one site to another, in nanoseconds.
     let trip: Int64
@@ -17,7 +17,7 @@ struct SiteLayout: Sendable {
     let skew: Int64?
 
     /// Draws the layout, if the run has sites, and completes its options.
-    static func draw(for run: inout RunOptions) -> SiteLayout? {
+    static func draw(for run: inout RunOptions) -> RunSites? {
         var generator: SeededGenerator = SeededGenerator(seed: run.seed ^ 0x517e_5eed)
         let drawn: Int = [0, 0, 0, 0, 0, 0, 2, 2, 2, 3][Int(generator.below(10))]
         let (count, extra): (Int, Int) = (run.sites ?? (run.drawsSites ? drawn : 0), Int(generator.below(3)))
@@ -28,7 +28,7 @@ struct SiteLayout: Sendable {
         let isLocal: Bool = generator.chance(2, in: 3) && !run.hasFeeds && !run.hasArchive
         let (home, trip): (Int, Int64) = (Int(generator.below(UInt64(count))), generator.logUniform(1...40))
         let skew: Int64 = generator.logUniform(5000...86_400_000) * (generator.chance(1, in: 2) ? 1 : -1)
-        return SiteLayout(
+        return RunSites(
             count: count, trip: trip * FaultInjector.millisecond, home: isLocal ? home : nil,
             skew: generator.chance(2, in: 3) ? skew : nil)
     }
