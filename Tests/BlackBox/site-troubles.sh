@@ -37,13 +37,15 @@ backlog() {
 
 register() { trouble keep_writing_register; }
 
+blames_west() {
+    [[ $("$toystore" status 2>&1 | grep -o 'the clock of n[0-9]' | sort | cut -d ' ' -f 4 | xargs) == 'n4 n5 n6' ]]
+}
+
 clocks() {
     trouble write_brief_values
     echo -3600 >clock
     eventually bash -c "'$toystore' status --check 2>&1 | grep 'half of the clocks disagree'"
-    "$toystore" status >out 2>&1
-    [[ $(grep -o 'the clock of n[0-9]' out | sort | cut -d ' ' -f 4 | xargs) == 'n4 n5 n6' ]] ||
-        fail "the status blames other clocks" out
+    eventually blames_west
     trouble write_beside_slow_clocks
     echo +0 >clock
     eventually "$toystore" status --check
