@@ -118,6 +118,8 @@ extension PlantedBug {
     package static var sitesShareFirstOwner: PlantedBug { PlantedBug() }
     /// A strict local read turns to other sites if its own has too few holders.
     package static var strictReadLeavesSite: PlantedBug { PlantedBug() }
+    /// A sloppy local read that lacks its quorum takes the word of other sites that a key is absent.
+    package static var otherSitesTellAbsence: PlantedBug { PlantedBug() }
     /// A local read of a key with a register returns only what the proposer's majority has.
     package static var proposerHidesLocalWrites: PlantedBug { PlantedBug() }
     /// The time in which a site was cut off counts for the eviction of its members.

@@ -223,6 +223,7 @@ enum PlantedBugList {
             [
                 .localWriteReadsNothing, .strictWriteCountsOtherSites, .strictReadLeavesSite, .claimIgnoresLocalWrites,
                 .removalIgnoresLocalWrites, .proposerHidesLocalWrites, .localWriteAsksForReports, .cutCountsAsAbsence,
+                .otherSitesTellAbsence,
             ]
         ),
         (

@@ -99,8 +99,12 @@ struct SiteScript {
                 if case .failed = cluster.ask(request, of: owners[2].index) { continue }
                 throw Violation(.sitesReadTheirWrites, "a strict request succeeds with one owner of its site")
             }
-            let absent: KeyRequest = Self.get(ByteBuffer(string: "absent"), isSloppy: true)
-            for request in [Self.put("sloppy", isSloppy: true), Self.get(isSloppy: true), absent] {
+            // The two owners could have acknowledged a write of this key in their last moment.
+            let unknown: KeyRequest = Self.get(ByteBuffer(string: "unknown"), isSloppy: true)
+            guard case .failed = cluster.ask(unknown, of: owners[2].index) else {
+                throw Violation(.readsRegular, "a read calls a key absent with one owner of its site")
+            }
+            for request in [Self.put("sloppy", isSloppy: true), Self.get(isSloppy: true)] {
                 try expectSuccess(cluster.ask(request, of: owners[2].index), of: "a sloppy request")
             }
             let number: Int = cluster.submit(ListRequest(options: .local), to: owners[2].index)

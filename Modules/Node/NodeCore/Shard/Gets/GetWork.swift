@@ -136,12 +136,23 @@ struct GetWork {
     /// The read that takes over if a sloppy one lacks its local quorum: as many holders, of any site. `nil` if there is
     /// none.
     var beyondSite: Read? {
-        var request: GetRequest = read.request
-        guard !plan.distantHolders.isEmpty, request.options.primaryRead == nil,
-            request.options.sloppy || PlantedBug.strictReadLeavesSite.isPlanted
+        guard read.detour == .notTaken, !plan.distantHolders.isEmpty, read.request.options.primaryRead == nil,
+            read.request.options.sloppy || PlantedBug.strictReadLeavesSite.isPlanted
         else { return nil }
-        request.options.read = .count(UInt8(QuorumSize.quorum.resolved(owners: plan.map.owners.count)))
-        return Read(request, for: read.recipient, began: read.began, deadline: read.deadline)
+        var wider: Read = read
+        wider.request.options.read = .count(UInt8(QuorumSize.quorum.resolved(owners: plan.map.owners.count)))
+        wider.detour = .atOtherSites
+        return wider
+    }
+
+    /// The read that takes over if the other sites have no value for a client: the local one again, to its end.
+    private var backAtSite: Read? {
+        guard read.detour == .atOtherSites, !read.recipient.isFirstRead else { return nil }
+        if PlantedBug.otherSitesTellAbsence.isPlanted { return nil }
+        var local: Read = read
+        local.request.options.readsLocally = true
+        local.detour = .over
+        return local
     }
 
     // MARK: - The result
@@ -150,6 +161,7 @@ struct GetWork {
     func reply(_ outcome: GetOutcome, _ context: inout ShardContext) {
         if case .unavailable = outcome, let wider = beyondSite { return context.refer(.read(wider)) }
         let response: KeyResponse = response(for: outcome)
+        if case .absent = response, let local = backAtSite { return context.refer(.read(local)) }
         var failure: KeyFailure? { if case .failed(let failure) = response { failure } else { nil } }
         switch read.recipient {
         case .caller(let caller), .callerUnlessVoted(let caller, _):

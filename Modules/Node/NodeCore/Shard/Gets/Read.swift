@@ -3,10 +3,19 @@ import StateMachines
 
 /// A read as it was requested. It stays the same when the read begins again under another view.
 struct Read {
-    let request: GetRequest
+    /// The way of a sloppy local read that lacks its quorum. Other sites can give it a value, but only its own can tell
+    /// that there is none, because a local write may not have left the site.
+    enum Detour {
+        case notTaken
+        case atOtherSites
+        case over
+    }
+
+    var request: GetRequest
     let recipient: ReadRecipient
     let began: Instant
     let deadline: Instant
+    var detour: Detour = .notTaken
 
     init(_ request: GetRequest, for recipient: ReadRecipient, began: Instant, deadline: Instant) {
         self.request = request
