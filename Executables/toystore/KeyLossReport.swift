@@ -29,8 +29,8 @@ struct KeyLossReport: Encodable {
     /// Why the report may lack a loss, if it may.
     var doubt: String? {
         guard !unreportedMembers.isEmpty else { return nil }
-        return "\(unreportedMembers.joined(separator: ", ")) did not report. Repeat this as an administrator, once "
-            + "toystore status shows all members up."
+        return "\(unreportedMembers.joined(separator: ", ")) did not report. Run toystore repair --lost as an "
+            + "administrator, once toystore status shows all members up."
     }
 
     var text: String {

@@ -26,11 +26,26 @@ import Testing
             ("aaabbb", [], []), ("aaabbb", [0, 3], []), ("aaabbb", [3, 4], ["b"]),
             ("aaabbbccc", [0, 1, 6, 7], ["a", "c"]),
             ("aaaabbbb", [0, 1], []), ("aaaabbbb", [0, 1, 2], ["a"]), ("aaaaa", [0, 1, 2], []), ("abc", [0], []),
+            ("aabbcc", [4, 5], ["c"]), ("aabbcc", [0, 4], []), ("aabbc", [0, 1], []),
         ] as [(String, [Int], [String])])
     func `a copy lacks a site if the absent members are a local write quorum`(
         zones: String, absent: [Int], sites: [String]
     ) throws {
         #expect(try cluster(zones, without: absent).lackedSites == sites)
+    }
+
+    @Test func `while a partition moves, a local write is on one more of the site's holders`() throws {
+        let members: [Member] = "aaabbbb".enumerated().map { number, zone in
+            Member(
+                id: node(number), name: "n\(number)", host: "127.0.0.1", port: 7400, zone: String(zone),
+                state: number == 6 ? .leaving : .up, holdings: .all(of: 8))
+        }
+        let configuration: RingConfiguration = try #require(RingConfiguration(partitions: 8, replicas: 6))
+        var reads: SiteReads = SiteReads(in: HashRing(Membership(members), configuration: configuration))
+        reads.absent = [node(3), node(6)]
+        #expect(reads.lackedSites == [])
+        reads.absent.insert(node(4))
+        #expect(reads.lackedSites == ["b"])
     }
 
     @Test func `two of three sites have a majority, and one of two has not`() throws {

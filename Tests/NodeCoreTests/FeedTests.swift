@@ -262,6 +262,13 @@ extension [KeyState] {
         return context
     }
 
+    @Test func `a stale copy with fewer values does not end a wait`() throws {
+        let context = try contextAhead()
+        let get = GetRequest(key: ByteBuffer(string: "k"))
+        guard case .found(let stale) = try cluster.get("k", of: 0) else { throw Violation(.goodput, "no value") }
+        #expect(!KeyWait(get, until: .changed(since: [context]), for: .zero, valueCount: 2).isMet(by: stale, at: 0))
+    }
+
     @Test func `a wait ends if no owner has a write that the client has seen`() throws {
         let waiting = waitForKey(.changed(since: [try contextAhead()]))
         guard case .key(let response?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }

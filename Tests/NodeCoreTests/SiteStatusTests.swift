@@ -108,6 +108,10 @@ import WireFormat
         cluster.run(.seconds(20))
         #expect(try site(1, in: cluster).pendingWrites == 0)
         #expect(try site(1, in: cluster).predatesRestart)
+        // With a new hint at each member, the earlier writes are still not counted.
+        try write(10..<40, in: cluster)
+        cluster.run(.seconds(10))
+        #expect(try site(1, in: cluster).pendingWrites > 0 && site(1, in: cluster).predatesRestart)
         cluster.heal()
         cluster.run(.seconds(60))
         #expect(try site(1, in: cluster) == SiteStatus(name: "zone-1", reachable: true, localQuorum: true))

@@ -98,7 +98,8 @@ struct Comparison: Sendable {
             local.ticket = ticket
             effects.emit(.store(ours.task, ticket))
         }
-        phase = .waiting(until: now.advanced(by: configuration.requestTimeout))
+        let timeout: Duration = HandoffLimits.timeout(delivering: objects, usual: configuration.requestTimeout)
+        phase = .waiting(until: now.advanced(by: timeout))
         return objects.storedByteCount
     }
 

@@ -102,6 +102,6 @@ public struct TransferConfiguration: Sendable {
 
     /// Returns the time after which the delivery of these entries counts as failed.
     func timeout(delivering entries: [TransferEntry]) -> Duration {
-        entries.storedByteCount > ObjectSize.large ? max(requestTimeout, HandoffLimits.largeTimeout) : requestTimeout
+        HandoffLimits.timeout(delivering: entries, usual: requestTimeout)
     }
 }

@@ -9,7 +9,7 @@ extension HashRing {
             let site: Site = Site(zone: zone, in: self)
             return partitions.contains { partition in
                 let replicas: ReplicaSet = replicas(of: partition)
-                guard let owners = site.protectedOwnerCount(among: replicas) else { return false }
+                guard let owners = ownerCount(of: site, among: replicas) else { return false }
                 let holders: [MemberIndex] = site.holders(among: replicas)
                 // A write is on a majority of the owners, and on as many more holders as there are beyond these.
                 return holders.count { isAbsent[Int($0)] } >= max(owners / 2 + 1 + holders.count - owners, 1)
@@ -22,8 +22,17 @@ extension HashRing {
         let replicas: ReplicaSet = replicas(of: partition)
         guard replicas.ownerCount > Site.leastOwners else { return false }
         return Set(replicas.map { members[Int($0)].effectiveZone }).contains {
-            Site(zone: $0, in: self).protectedOwnerCount(among: replicas) != nil
+            ownerCount(of: Site(zone: $0, in: self), among: replicas) != nil
         }
+    }
+
+    /// Returns a zone's number of owners if it acknowledges writes alone. Two are a site only if the cluster has sites.
+    private func ownerCount(of site: Site, among replicas: ReplicaSet) -> Int? {
+        guard configuration.replicas >= SiteLayout.leastReplicas else {
+            return site.protectedOwnerCount(among: replicas)
+        }
+        return site.outsiders(among: replicas) == 0
+            ? nil : replicas.prefix(replicas.ownerCount).count(where: site.contains)
     }
 }
 

@@ -253,11 +253,29 @@ private final class Electorate {
             return (manifest.contents.lackedSites, report.problem, wait.isEnded(by: report))
         }
         let cut = try judge()
+        var late = PointWait()
+        let ordered = try cluster.wait { cluster.logbook.report(for: late, then: $0) }
+        #expect(!late.isEnded(by: ordered) && !late.isAnswered(by: ordered) && wait.isAnswered(by: ordered))
         #expect(cut.sites == ["west"] && cut.problem?.contains("the site west") == true && !cut.hasEnded)
         cluster.heal()
         cluster.keys.reach.lackedSites = []
         let whole = try judge()
         #expect(whole.sites.isEmpty && whole.problem == nil && whole.hasEnded)
+    }
+
+    @Test func `a point names a site that only the first page of its feed lacks`() throws {
+        let cluster = try ArchivedCluster()
+        cluster.start()
+        cluster.run(5)
+        for key in 0...cluster.settings.limits.pageKeys { cluster.keys.set("key \(key)", to: "value") }
+        var sites = [["west"]]
+        cluster.keys.willAnswer = { [unowned cluster] in cluster.keys.reach.lackedSites = sites.popLast() ?? [] }
+        cluster.run(5)
+        let archive = try cluster.open()
+        let lacked = try (1...archive.index.points.count).flatMap { point in
+            try cluster.wait { archive.manifest(of: point, then: $0) }.contents.lackedSites
+        }
+        #expect(lacked == ["west"])
     }
 
     @Test func `a wait gets a point at once, also if the logbook loses its order`() throws {

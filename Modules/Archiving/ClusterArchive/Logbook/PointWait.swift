@@ -13,8 +13,13 @@ package struct PointWait: Sendable {
     package mutating func isEnded(by report: LogbookReport) -> Bool {
         // A logbook that was cleared or has gone back has lost the order.
         order = report.orderedPoint < order ?? 0 ? nil : order ?? report.orderedPoint
-        guard let order, report.answeredPoint >= order else { return false }
+        guard isAnswered(by: report) else { return false }
         return report.status?.isWhole == true && report.status?.lackedSites == []
             || PlantedBug.partialPointEndsWait.isPlanted
+    }
+
+    /// Returns whether a point was made after the first request, whatever it lacks.
+    package func isAnswered(by report: LogbookReport) -> Bool {
+        order.map { report.answeredPoint >= $0 } ?? false
     }
 }

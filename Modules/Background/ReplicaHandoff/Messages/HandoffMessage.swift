@@ -200,4 +200,9 @@ public enum HandoffLimits {
     public static let batchBytes = 240 << 10
     /// The time that a request gets if it may carry a large object.
     static let largeTimeout: Duration = .seconds(60)
+
+    /// Returns the time after which the delivery of some entries counts as failed, if others get the `usual` one.
+    package static func timeout(delivering entries: [TransferEntry], usual: Duration) -> Duration {
+        entries.storedByteCount > ObjectSize.large ? max(usual, largeTimeout) : usual
+    }
 }

@@ -44,7 +44,9 @@ final class LastPoint: @unchecked Sendable {
         guard node.control.machine.view.hasQuorum else { return end(lacking: "too many members are down") }
         node.desk(on: eventLoop, pendingMerges: PendingMerges()).serve(.logbook(wait.request)) { [self] answer in
             if case .logbook(let report) = answer, wait.isEnded(by: report) { return end(lacking: nil) }
-            if case .logbook(let report) = answer, let sites = report.status?.lackedSites, !sites.isEmpty {
+            if case .logbook(let report) = answer, wait.isAnswered(by: report), let sites = report.status?.lackedSites,
+                !sites.isEmpty
+            {
                 return end(lacking: "its last point lacks \(Wording.sites(sites))")
             }
             if case .failed(let failure) = answer, failure.kind == .refused { return end(lacking: "\(failure)") }
