@@ -101,6 +101,6 @@ ci_stages() {
     unit_stages tls
     essential_stage "build of the simulator" "$build_advice" finish simulator
     begin simulation when_idle simulation
-    stage "promises" "$script_advice" in_lanes 2 tls ci
+    stage "scripts of CI" "$script_advice" in_lanes 2 tls ci
     stage "simulation" "$seed_advice" finish simulation
 }
