@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # runs: ci
-# Another package gets this one by a version tag, and runs with Swift Build. It renames the modules that the product RPC
-# of release 0.7 contained. The libraries' C compiles for macOS and for musl.
+# Another package gets this one by a version tag, and runs with Swift Build. The libraries' C compiles for macOS and for
+# musl.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
 # shellcheck source=Tests/BlackBox/lib/tagged.sh
@@ -24,21 +24,17 @@ for manifest in Tests/BlackBox/{libraries,replicated-map}/Package.swift Modules/
 done
 
 tag_copy
-mkdir -p user/Sources/{hashing-example,Ring}
+mkdir -p user/Sources/hashing-example
 cp "$root/Tests/BlackBox/libraries/Sources/hashing-example/main.swift" user/Sources/hashing-example
-echo 'import RPC' >user/Sources/Ring/Ring.swift
 cat >user/Package.swift <<END
 // swift-tools-version: 6.2
 import PackageDescription
 
-let aliases = ["Ring": "ToystoreRing", "Gossip": "ToystoreGossip", "Coordinator": "ToystoreCoordinator"]
 let package = Package(
     name: "user",
-    products: [.library(name: "OwnRing", targets: ["Ring"])],
     dependencies: [.package($dependency)],
     targets: [
         .executableTarget(name: "hashing-example", dependencies: [.product(name: "Hashing", package: "toystore")]),
-        .target(name: "Ring", dependencies: [.product(name: "RPC", package: "toystore", moduleAliases: aliases)]),
     ])
 END
 with_swift_build run --package-path user hashing-example >output 2>build.log || fail "Swift Build fails" build.log

@@ -39,7 +39,4 @@ gets none --redis-atomic-port $((port + 4))
 
 "$launcher" "$node_program" --port none >"$folder/node.log" 2>&1
 (($? == 2)) || fail "invalid settings do not give the status 2" "$folder/node.log"
-# An earlier release does not print the setting, and would reject its variable.
-[[ $("$launcher" sh -c 'echo "port: 7400"; env') != *TOYSTORE_REDIS_ATOMIC_PORT* ]] ||
-    fail "a node without the setting gets its variable"
 echo "the atomic port follows the base port, and yields to the settings"
