@@ -1,19 +1,21 @@
 #!/usr/bin/env bash
 # runs: release
-# A cluster of release 0.6 keeps its placement through an upgrade, and balances its tables when an operator commits that
-# plan. A new cluster is balanced from its start.
-version=0.6
+# A cluster that was founded without balanced tables keeps its placement through an upgrade, and balances them when an
+# operator commits that plan. A new cluster is balanced from its start.
 # shellcheck source=Tests/BlackBox/lib/archive.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/archive.sh"
-# shellcheck source=Tests/BlackBox/lib/earlier.sh
-source "$root/Tests/BlackBox/lib/earlier.sh"
-export TOYSTORE_TABLE_SHARDS=64
+# shellcheck source=Tests/BlackBox/lib/previous-release.sh
+source "$root/Tests/BlackBox/lib/previous-release.sh"
+export TOYSTORE_CLUSTER=earlier TOYSTORE_TABLE_SHARDS=64
 members=(1 2 3 4 5 6)
 
 call() { curl -sS --fail-with-body -m 60 -H "X-Amz-Target: DynamoDB_20120810.$1" --json "$2" "$(url 1)"; }
 owners() { "$toystore" ring --json | jq -c '[.. | .owners? // empty]'; }
 upgrade() { stop_node "$1" && serve "$1" && settle; }
 
+# Release 0.6 has founded the cluster of this directory.
+succeeds tar -xzf "$root/Tests/EarlierReleases/0.6/directories.tar.gz" ./clean
+mv clean n1
 node_program=$old/toystore-node start_cluster "${#members[@]}" 0
 toystore=$new/toystore
 succeeds call CreateTable '{"TableName":"orders","BillingMode":"PAY_PER_REQUEST",
@@ -23,9 +25,7 @@ for key in {1..200}; do succeeds call PutItem '{"TableName":"orders","Item":{"p"
 before=$(owners)
 [[ $before != '[]' ]] || fail "the ring names no owners"
 
-for index in "${members[@]::5}"; do upgrade "$index"; done
-refused 2 'n6 runs a release that does not support this' "$toystore" plan --balance-tables --commit
-upgrade 6
+for index in "${members[@]}"; do upgrade "$index"; done
 prints '^nothing has changed' "$toystore" plan --balance-tables
 [[ $(owners) == "$before" ]] || fail "the upgrade or the plan has changed the placement"
 

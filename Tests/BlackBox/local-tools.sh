@@ -1,13 +1,9 @@
 #!/usr/bin/env bash
 # runs: release
-# At nodes with --read local --write local, the commands for many keys do not take one site for the whole cluster. And
-# with a member of release 0.7, each tool refuses local quorums, and names that member.
+# At nodes with --read local --write local, the commands for many keys do not take one site for the whole cluster.
 # shellcheck source=Tests/BlackBox/lib/nodes.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-version=0.7
-# shellcheck source=Tests/BlackBox/lib/earlier.sh
-source "$root/Tests/BlackBox/lib/earlier.sh"
-toystore=$new/toystore
+toystore=$(dirname "$node_program")/toystore
 cd "$folder" || exit 1
 
 # refuses PATTERN COMMAND…: the command fails, and says this.
@@ -34,7 +30,7 @@ settle
 succeeds "$toystore" put cart/1 milk --w all
 succeeds "$toystore" export whole.jsonl
 succeeds "$toystore" backup copy
-succeeds "$new/toystore-bench" --target "$TOYSTORE_NODE" --r local --w local --keys 20 --duration 1s --warmup 0 \
+succeeds "$toystore-bench" --target "$TOYSTORE_NODE" --r local --w local --keys 20 --duration 1s --warmup 0 \
     --connections 1 --in-flight 1 --json
 grep -q 'R local, W local' out || fail "the report does not name the quorums" out
 
@@ -57,26 +53,3 @@ succeeds "$toystore" import site.jsonl --w local
 grep -q '^imported 2 keys' out || fail "the keys of the site have not come back" out
 kill_now "${pids[1]}" "${pids[3]}" "${pids[5]}"
 echo "without the other site, export, restore and delete --prefix fail, unless they are told to be local"
-
-new_port
-ports[7]=$port
-node_program=$old/toystore-node start earlier --port "$port" --data-dir earlier --partitions 16
-says earlier '^ready ' 60
-new_port
-ports[8]=$port
-start later --port "$port" --data-dir later --seed "127.0.0.1:${ports[7]}"
-says later '^ready ' 60
-TOYSTORE_NODE=127.0.0.1:${ports[7]} settle
-sentence='local quorums: earlier runs a release that does not support this: upgrade it first'
-for index in 7 8; do
-    export TOYSTORE_NODE=127.0.0.1:${ports[index]}
-    refuses "$sentence" "$toystore" get a --r local
-    refuses "$sentence" "$toystore" put a b --w local
-    refuses "$sentence" "$toystore" keys --r local
-    refuses "$sentence" "$toystore" keys --sorted --r local
-    refuses "$sentence" "$new/toystore-bench" --target "$TOYSTORE_NODE" --w local
-    succeeds "$toystore" put a b
-done
-refuses 400 curl -fsS "$(url 8 '/v1/kv/a?r=local')"
-grep -q 'was rejected' earlier.log && fail "the earlier node has got a message that it cannot decode" earlier.log
-echo "a member of release 0.7 is named, whichever node is asked"

@@ -1,138 +1,137 @@
 #!/usr/bin/env bash
-# runs: release
-# Three nodes of release 0.3 are upgraded one after another, while clients put, delete and get at all of them. No
-# acknowledged write is lost, nothing that was replaced comes back, and each release's command line works with the
-# other's nodes. Atomic operations begin with the last upgrade, and from then on keep the old release out. Until
-# then, the atomic Redis port names the members to upgrade.
+# runs: alone
+# Two clusters of the previous release are upgraded one node after another, while clients use all nodes. No acknowledged
+# write is lost or repeated, and each release's command line works with the other's nodes and backups.
 #
-# The release is built from the history of the repository, which takes minutes. OLD_PROGRAMS can name a folder that
-# already has its toystore-node and toystore. With RELEASE=0.4, the nodes are of that release.
-# shellcheck source=Tests/BlackBox/lib/nodes.sh
-source "$(dirname "${BASH_SOURCE[0]}")/lib/nodes.sh"
-source "$root/tools/lib/install.sh"
-require_packages python3 curl || exit 1
-version=${RELEASE:-0.3}
-# shellcheck source=Tests/BlackBox/lib/earlier.sh
-source "$root/Tests/BlackBox/lib/earlier.sh"
+# The first has plain keys, which are reaped and compared meanwhile. The second has tables, queues and racing puts, and
+# an archive, which holds reaping back. Its standby, follower and trigger go on. Then the standby is upgraded, and
+# promoted.
+# shellcheck source=Tests/BlackBox/lib/archive.sh
+source "$(dirname "${BASH_SOURCE[0]}")/lib/archive.sh"
+# shellcheck source=Tests/BlackBox/lib/previous-release.sh
+source "$root/Tests/BlackBox/lib/previous-release.sh"
+# shellcheck source=Tests/BlackBox/rolling-upgrade/loads.sh
+source "$root/Tests/BlackBox/rolling-upgrade/loads.sh"
+unset TOYSTORE_TABLE_SHARDS
+with_atomic_port=1
 
-# Tombstones are reaped and copies are compared while the releases are mixed.
-export TOYSTORE_REAP_EVERY=2s TOYSTORE_COMPARE_EVERY=10s
-node_program=$old/toystore-node
-# The release has no --event-loops.
-cluster_options=()
-start_cluster 3 0
-: >"$folder/load.log"
-python3 "$root/Tests/BlackBox/rolling-upgrade/load.py" "${ports[@]}" >>"$folder/load.log" 2>&1 &
-load=$!
-started+=("$load")
+# start_previous OPTION…: starts three nodes of the previous release. `$toystore` is then its command line.
+start_previous() {
+    cluster_options=(--event-loops 2 "$@")
+    node_program=$old/toystore-node start_cluster 3 0
+}
 
-writes() { grep -cx "served by ${ports[$1]}" "$folder/load.log"; }
-# serves INDEX…: waits until each of these nodes has acknowledged some more writes.
-serves() {
-    local index goals=() deadline=$((SECONDS + 300))
-    for index in "$@"; do goals[index]=$(($(writes "$index") + 50)); done
-    for index in "$@"; do
-        until (($(writes "$index") >= goals[index])); do
-            kill -0 "$load" 2>/dev/null || fail "a client has seen a wrong result" "$folder/load.log"
-            ((SECONDS <= deadline)) || fail "n$index does not take writes" "$folder/n$index.log"
-            sleep 0.5
-        done
+stop_previous() {
+    stop_node "$1"
+    ((status == 0)) || fail "n$1 has ended with $status" "n$1.log"
+}
+
+start_upgraded() { serve "$1" "${cluster_options[@]}" && settle; }
+
+# is_healthy COUNT: the check of both releases passes at each node, and so many members are upgraded.
+is_healthy() {
+    local programs index
+    for programs in "$old" "$new"; do
+        for index in 3 2 1; do eventually at "$index" "$programs/toystore" status --check; done
     done
+    (($(grep -cF " $previous_release.0" out) == 3 - $1)) || fail "the status has wrong releases" out
 }
 
-# refuses PATTERN COMMAND…: checks that a command fails, and says why.
-refuses() {
-    if "${@:2}" >"$folder/out" 2>&1 </dev/null || ! grep -qE "$1" "$folder/out"; then
-        fail "${*:2} is not refused with \"$1\"" "$folder/out"
-    fi
-}
+# -- Plain keys and atomic operations --
 
-serves 1 2 3
-node_program=$new/toystore-node
+start_previous --reap-every 2s --compare-every 10s
+begin_keys
 for index in 1 2 3; do
-    kill -TERM "${pids[index]}"
-    ends "${pids[index]}" 60
-    ((status == 0)) || fail "n$index has ended with $status" "$folder/n$index.log"
+    stop_previous "$index"
     # The others keep hints for it.
     serves $((index % 3 + 1))
-    with_atomic_port=1 start "n$index" --port "${ports[index]}" --data-dir "$folder/n$index"
-    pids[index]=$pid
-    says "n$index" '^ready ' 60
-    settle
+    start_upgraded "$index"
     serves 1 2 3
-    for programs in "$old" "$new"; do
-        for port in "${ports[@]}"; do eventually "$programs/toystore" status --check --node "127.0.0.1:$port"; done
-    done
-    if ((index < 3)); then
-        names=('' 'n2, n3 run' 'n3 runs')
-        for command in 'RPUSH jobs early' 'LLEN jobs' 'BLPOP jobs 0' 'PUBLISH news early'; do
-            reply=$(resp $((ports[index] + 3)) "$command")
-            [[ $reply == -*" ${names[index]} "*upgrade* ]] || fail "a mixed cluster answers $command with $reply"
-        done
-    fi
-    if [[ $version == 0.3 ]]; then
-        ((index == 3)) || refuses 'n3 runs? .* upgrade (it|them) first' "$new/toystore" increment counter
-        continue
-    fi
+    is_healthy "$index"
     # Each key has another coordinator, so programs run at nodes of both releases.
-    for port in "${ports[@]}"; do resp $((port + 2)) "HINCRBY hash"{1..8}" field 1" >"$folder/out"; done
-    [[ $(<"$folder/out") =~ ^(:$((3 * index)) ?){8}$ ]] || fail "the releases disagree about a hash" "$folder/out"
-    "$new/toystore" status --node "127.0.0.1:${ports[1]}" >"$folder/out"
-    (($(grep -c " $version\.0" "$folder/out") == 3 - index)) || fail "the status has wrong releases" "$folder/out"
+    for port in "${ports[@]}"; do resp $((port + 2)) "HINCRBY hash"{1..8}" field 1" >out; done
+    [[ $(<out) =~ ^(:$((3 * index)) ?){8}$ ]] || fail "the releases disagree about a hash" out
+    prints "^$index$" "$new/toystore" increment counter
+    prints "^$index$" "$old/toystore" get counter --r all
+    succeeds "$old/toystore" explain counter
 done
-
-kill -TERM "$load"
-ends "$load" 300
-((status == 0)) || fail "a client has seen a wrong result" "$folder/load.log"
+end_keys
 eventually "$new/toystore" repair --now --check
-echo "a rolling upgrade from $release: $(tail -n 1 "$folder/load.log")"
-if [[ $version != 0.3 ]]; then
-    # Not after release 0.3, because the steps below need a cluster without registers.
-    for index in 1 2 3; do
-        reply=$(resp $((ports[index] + 3)) 'RPUSH jobs late')
-        [[ $reply == ":$index" ]] || fail "the atomic port of the upgraded n$index answers $reply"
-    done
-    exit 0
-fi
+echo "a cluster of $previous_release is upgraded while it reaps and compares its keys"
+kill_now "${pids[@]}"
+started=()
+rm -rf n[1-3]
 
-# Without registers, the old release still joins, and reads the new one's backups.
-eventually "$new/toystore" backup "$folder/backup"
-eventually "$old/toystore" backup "$folder/backup" --verify
-new_port
-ports[4]=$port
-node_program=$old/toystore-node restart 4 --seed "$TOYSTORE_NODE"
-says n4 '^ready ' 120
-settle
-stop_node 4
-restart 4
-says n4 '^ready ' 60
-settle
+# -- Tables and queues, with an archive, a standby and a trigger --
 
-# n4 misses the first register, so its store allows a downgrade.
-for key in counter{1..100}; do "$new/toystore" locate "$key" | grep -q ' 1 n4 ' && break; done
-eventually "$new/toystore" put "$key" 1 --w all
-stop_node 4
-eventually "$new/toystore" increment "$key"
-for number in {1..20}; do eventually "$new/toystore" increment "other$number"; done
-reason='the cluster has used atomic operations'
-node_program=$old/toystore-node restart 4
-says n4 "$reason" 60
-says n1 "$reason" 90
-[[ $("$new/toystore" increment "$key") == 3 ]] || fail "a downgraded member stops increments" "$folder/n1.log"
-stop_node 4
-restart 4
-says n4 '^ready ' 60
-eventually "$new/toystore" repair --now --check
-[[ $("$old/toystore" get "$key" --r all) == 3 ]] || fail "a downgrade has changed a counter" "$folder/n4.log"
-eventually "$old/toystore" explain "$key"
+copies=("$venv/bin/python" "$root/Tests/BlackBox/tables/copies.py")
+streams=("$venv/bin/python" "$root/Tests/BlackBox/tables/triggers.py")
 
-new_port
-node_program=$old/toystore-node start n5 --port "$port" --data-dir "$folder/n5" --seed "$TOYSTORE_NODE"
-says n5 "$reason" 60
-kill_now "$pid"
-refuses 'the backup needs a later toystore' "$old/toystore" backup "$folder/backup"
-eventually "$new/toystore" backup "$folder/backup"
-refuses 'a later release of toystore has written the backup' "$old/toystore" restore "$folder/backup"
-stop_node 1
-refuses 'identity has invalid content' timeout 60 "$old/toystore-node" --port "${ports[1]}" --data-dir "$folder/n1"
-echo "once the cluster has registers, $release cannot join it, return to it, or read its backups"
+# is_followed INDEX: puts an item at this node, and waits until the trigger and the standby have it.
+is_followed() {
+    succeeds "${streams[@]}" put $((ports[$1] + 1)) source "item-$1"
+    eventually grep -q "item-$1" events
+    await_point
+    eventually holds ".standby.point >= $point" at 4 "$new/toystore" status --check
+}
+
+# restores PROGRAMS BACKUP: deletes a table, and has this command line bring it back.
+restores() {
+    succeeds "${copies[@]}" show orders
+    mv out shown
+    succeeds "${copies[@]}" delete orders
+    prints 'orders was restored' "$1/toystore" restore "$2" --table orders
+    succeeds "${copies[@]}" show orders
+    cmp shown out || fail "the table that $1/toystore has restored differs"
+}
+
+start_previous --archive "${place[@]}" --archive-every 2s
+use_tables "${ports[1]}"
+succeeds "${copies[@]}" fill
+succeeds "$old/toystore" backup before
+succeeds "${streams[@]}" create $((ports[1] + 1)) source
+background trigger "$old/toystore" trigger copy --table source -- tee -a events
+eventually holds '.triggers[0].holder' "$old/toystore" trigger --table source --list
+begin_groups
+await_point
+node_program=$old/toystore-node serve 4
+at 4 background follower "$old/toystore" restore "${place[@]}" --follow
+follower=$pid
+says follower '^following' 120
+
+for index in 1 2 3; do
+    stop_previous "$index"
+    advances "without n$index"
+    start_upgraded "$index"
+    advances "after the upgrade of n$index"
+    for programs in "$old" "$new"; do prints '^accounts +id .* balance$' "$programs/toystore" tables; done
+    is_healthy "$index"
+    ((index != 1)) || restores "$new" before
+    ((index != 2)) || prints '"oneInstant" : true' "$new/toystore" backup mixed --json
+    is_followed "$index"
+    ((index < 3)) || break
+    python3 -B "$root/Tests/BlackBox/racing-writes/everywhere.py" 127.0.0.1:{"${ports[1]}","${ports[2]}","${ports[3]}"} ||
+        fail "racing puts have wrong results in a mixed cluster"
+done
+for index in 1 2 3; do
+    eventually curl -s -m 60 --fail-with-body -X PUT -d "value $index" "$(url "$index" '/v1/kv/local?w=local')"
+    prints "^value $index$" curl -s -m 60 "$(url "$index" '/v1/kv/local?r=local')"
+done
+end_groups
+prints '^item-1 item-2 item-3$' jq -rs '[.[].Records[].dynamodb.Keys.id.S] | unique | join(" ")' events
+prints '"oneInstant" : true' "$new/toystore" backup after --json
+succeeds "$old/toystore" backup after --verify
+restores "$old" after
+
+kill_now "$follower"
+stop_node 4
+serve 4
+await_point
+for programs in "$old" "$new"; do succeeds "$programs/toystore" archive "${place[@]}" --verify; done
+parts=(--table={orders,accounts,source})
+contents "${parts[@]}" >original
+kill_now "${pids[@]:1:3}"
+toystore=$new/toystore TOYSTORE_NODE=127.0.0.1:${ports[4]}
+succeeds holds ".point >= $point" "$toystore" promote --archive "${place[@]}"
+has original "${parts[@]}"
+echo "a cluster of $previous_release is upgraded with its tables, queues, archive, standby and trigger"

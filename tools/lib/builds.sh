@@ -50,7 +50,8 @@ with_flags() (
 )
 
 # SwiftPM asks the compiler for colours if its output is a terminal, and compiles everything again when that changes. So
-# a build stays as it is, and a new one becomes what `swift run` would make of it here.
+# a build stays as it is, and a new one becomes what `swift run` would make of it here. An option cannot do that:
+# --color-diagnostics has no effect in a pipe, and after --no-color-diagnostics, a `swift run` would add the colours.
 if [[ -t 1 ]]; then began_in_terminal=1; else began_in_terminal=0; fi
 has_colours() {
     if [[ -e ${built[$1]}.yaml ]]; then grep -qF '"-color-diagnostics"' "${built[$1]}.yaml"; else ((began_in_terminal)); fi
@@ -91,19 +92,19 @@ build_programs() {
     for product in "${products[@]}"; do build "$1" --product "$product" || return; done
 }
 
-# The commit of each release from which nodes are upgraded.
-declare -A earlier_commits=([0.3]=81936e34 [0.4]=5f7d9cbd [0.5]=eccb3f1c [0.6]=c7b241f2 [0.7]=e21c5ff9 [0.8]=5d246c34)
+# The release from which nodes are upgraded.
+previous_release=0.8 previous_commit=5d246c34
 
-# build_earlier VERSION: builds toystore-node and toystore of a release, into .build/earlier/VERSION. All releases are
-# built in one place, so that their dependencies are compiled only once.
-build_earlier() (
+# Builds its toystore-node and toystore into .build/earlier/VERSION. The next one is built in the same place, so that
+# the dependencies are not compiled again.
+build_previous_release() (
     local product
     mkdir -p .build/earlier/source && exec 9<.build/earlier && flock 9 || exit
-    [[ -d .build/earlier/$1 ]] && exit
+    [[ -d .build/earlier/$previous_release ]] && exit
     rm -rf .build/earlier/source/{Modules,Executables,Tests,Benchmarks}
-    git archive "${earlier_commits[$1]}" | tar -xm -C .build/earlier/source && cd .build/earlier || exit
+    git archive "$previous_commit" | tar -xm -C .build/earlier/source && cd .build/earlier || exit
     for product in toystore-node toystore; do
         build debug --no-color-diagnostics --package-path source --product "$product" || exit
     done
-    mkdir -p new && cp source/.build/debug/toystore{-node,} new && mv new "$1"
+    mkdir -p new && cp source/.build/debug/toystore{-node,} new && mv new "$previous_release"
 )
