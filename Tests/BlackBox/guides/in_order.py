@@ -9,8 +9,6 @@ Besides typing the commands, the reader does only what these phrases in the pros
     run `export …`, run `unset …`                       types that
 
 Ctrl-C does not reach a node in the background, so a document has to say how to stop those that it starts.
-
-If a block is followed by "On a terminal, the first command says `…`", that is how its first output has to begin.
 """
 
 import re
@@ -32,9 +30,6 @@ PHRASE = re.compile(
     | run\s+`(?P<type> (?:export|unset)\s[^`]+ )`""",
     re.VERBOSE | re.IGNORECASE | re.MULTILINE | re.DOTALL,
 )
-ON_A_TERMINAL = re.compile(
-    r"(```console\n\$ .*\n).*(\n(?:(?!```).*\n)*```\s+On a terminal, the first command says `(.*?)`)"
-)
 COMMAND_LINES = {
     # An interactive shell forgets a job that has ended at its next prompt. This one needs `jobs` for that.
     "kill": 'jobs >/dev/null; set -- {}; kill "$@" && {{ wait "$@" 2>/dev/null; true; }}',
@@ -55,7 +50,7 @@ def obey(phrase: re.Match[str], line: int, desktop: Desktop) -> None:
 
 
 def follow(document: Path, desktop: Desktop) -> None:
-    text = ON_A_TERMINAL.sub(r"\1\3…\2", document.read_text())
+    text = document.read_text()
     typed = [(command.line, command) for command in commands(text)]
     if not typed:
         raise Mistake(1, "there are no commands")
