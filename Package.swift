@@ -333,7 +333,7 @@ let package = Package(
         module(
             "ClusterSecrets", in: "Security",
             ["AccessControl", "CPlatformCalls", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
-        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
+        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded, x509, asn1]),
         module(
             "ArchivePlaces", in: "Archiving",
             [

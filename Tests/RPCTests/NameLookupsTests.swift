@@ -1,3 +1,4 @@
+import Dispatch
 import NIOCore
 import NIOPosix
 import Synchronization
@@ -55,5 +56,18 @@ private final class NameServer: Sendable {
         #expect(await lookups.addresses(of: "10.0.0.9").map(\.ipAddress) == ["10.0.0.9"])
         await server.answer(lookups)
         #expect(await lookups.addresses(of: "good").count == 2)
+    }
+
+    @Test func `each lookup has a thread, and those that hang leave threads for other queues`() async throws {
+        let server = NameServer()
+        let lookups = server.lookups
+        for number in 0..<NameLookups.nameLimit { _ = lookups.ask(for: "slow\(number)") { _ in } }
+        while server.questions.withLock({ $0.count }) < NameLookups.nameLimit {
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        let (events, continuation) = AsyncStream.makeStream(of: Bool.self)
+        DispatchQueue(label: "other").async { continuation.yield(true) }
+        #expect(await events.first { $0 } == true)
+        await server.answer(lookups)
     }
 }

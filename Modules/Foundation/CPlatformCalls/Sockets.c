@@ -1,11 +1,9 @@
 #define _GNU_SOURCE 1
 #include "CPlatformCalls.h"
 
-#include <arpa/inet.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
-#include <pthread.h>
 #include <sys/socket.h>
 
 long toystore_send_datagram(int socket, const void *bytes, size_t count, const void *address, size_t address_size) {
@@ -45,14 +43,3 @@ void toystore_resolve(
 }
 
 uint32_t toystore_zone(struct sockaddr_in6 address) { return address.sin6_scope_id; }
-
-size_t toystore_parse_address(const char *text, uint8_t *sixteen_bytes) {
-    return inet_pton(AF_INET, text, sixteen_bytes) == 1 ? 4 : inet_pton(AF_INET6, text, sixteen_bytes) == 1 ? 16 : 0;
-}
-
-int toystore_start_thread(void *(*run)(void *), void *context) {
-    pthread_t thread;
-    int code = pthread_create(&thread, NULL, run, context);
-    if (code == 0) pthread_detach(thread);
-    return -code;
-}

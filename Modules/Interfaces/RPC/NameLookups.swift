@@ -1,4 +1,5 @@
 import CPlatformCalls
+import Dispatch
 import NIOCore
 import StateMachines
 import Synchronization
@@ -14,8 +15,9 @@ package final class NameLookups: Sendable {
     /// The lookups of this process.
     package static let shared = NameLookups(lookUp: systemAddresses)
 
-    /// The most names that are looked up at a time, and the most answers that are kept.
-    static let nameLimit = 256
+    /// The most names that are looked up at a time, and the most answers that are kept. On Linux, Dispatch has this
+    /// many threads for the serial queues of one quality of service.
+    static let nameLimit = 255
     private static let addressLimit: Int = 64
     /// How long an answer is kept.
     private static let lifetime = TimeAmount.seconds(10)
@@ -92,7 +94,8 @@ package final class NameLookups: Sendable {
             state.lastTicket += 1
             if let answer = state.unclaimed.removeValue(forKey: name), answer.until > .now() {
                 completion(answer.addresses)
-            } else if state.waiting[name] != nil || state.waiting.count < Self.nameLimit && startLookup(of: name) {
+            } else if state.waiting[name] != nil || state.waiting.count < Self.nameLimit {
+                if state.waiting[name] == nil { startLookup(of: name) }
                 state.waiting[name, default: [:]][state.lastTicket] = completion
             } else {
                 completion([])
@@ -118,16 +121,12 @@ package final class NameLookups: Sendable {
         }
     }
 
-    /// Starts a thread that looks up a name. Returns `false` if the system refuses another thread.
-    private func startLookup(of name: String) -> Bool {
-        let work = Unmanaged.passRetained(ThreadWork { self.finish(name, with: self.lookUp(name)) })
-        let result = toystore_start_thread(
-            { argument in
-                if let argument { Unmanaged<ThreadWork>.fromOpaque(argument).takeRetainedValue().run() }
-                return nil
-            }, work.toOpaque())
-        if result != 0 { work.release() }
-        return result == 0
+    private func startLookup(of name: String) {
+        // With the default quality of service, lookups that hang would take the threads of other queues, such as the
+        // log's.
+        DispatchQueue(label: "toystore.lookup", qos: .userInitiated).async {
+            self.finish(name, with: self.lookUp(name))
+        }
     }
 
     @Sendable private static func systemAddresses(of name: String) -> [SocketAddress] {
@@ -150,13 +149,5 @@ extension SocketAddress {
     fileprivate var hostWithZone: String? {
         guard case .v6(let own) = self, toystore_zone(own.address) != 0 else { return Endpoint(self)?.host }
         return Endpoint(self).map { "\($0.host)%\(toystore_zone(own.address))" }
-    }
-}
-
-private final class ThreadWork: Sendable {
-    let run: @Sendable () -> Void
-
-    init(_ run: @escaping @Sendable () -> Void) {
-        self.run = run
     }
 }

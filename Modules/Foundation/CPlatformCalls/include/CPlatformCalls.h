@@ -93,10 +93,5 @@ void toystore_resolve(
     void (*found)(void *context, const struct sockaddr_in *version4, const struct sockaddr_in6 *version6));
 /// Returns the number of the zone of a link-local address, or 0.
 uint32_t toystore_zone(struct sockaddr_in6 address);
-/// Writes the bytes of an IP address, and returns their number: 4 or 16, or 0 if the text is not one.
-size_t toystore_parse_address(const char *text, uint8_t *sixteen_bytes);
-
-/// Starts a thread that nobody waits for.
-int toystore_start_thread(void *(*run)(void *context), void *context);
 
 #endif

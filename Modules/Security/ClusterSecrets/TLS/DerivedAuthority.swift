@@ -1,6 +1,6 @@
 #if TLS
-import CPlatformCalls
 import Crypto
+import NIOCore
 import NIOSSL
 import SwiftASN1
 import X509
@@ -88,10 +88,15 @@ struct DerivedAuthority {
             issuerPrivateKey: key)
     }
 
-    private static func alternativeName(_ name: String) -> GeneralName? {
-        var address = [UInt8](repeating: 0, count: 16)
-        let byteCount: Int = toystore_parse_address(name, &address)
-        if byteCount > 0 { return .ipAddress(ASN1OctetString(contentBytes: address.prefix(byteCount))) }
+    static func alternativeName(_ name: String) -> GeneralName? {
+        // The ranges are `sin_addr` and `sin6_addr`, whose names only the C modules of each system make visible.
+        let address: [UInt8]? =
+            switch try? SocketAddress(ipAddress: name, port: 0) {
+            case .v4(let socket): withUnsafeBytes(of: socket.address) { Array($0[4..<8]) }
+            case .v6(let socket): withUnsafeBytes(of: socket.address) { Array($0[8..<24]) }
+            default: nil
+            }
+        if let address { return .ipAddress(ASN1OctetString(contentBytes: address[...])) }
         // One name with other characters would make strict clients refuse the certificate.
         let isHostName = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
         guard isHostName, !name.isEmpty else { return nil }
