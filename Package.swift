@@ -309,7 +309,7 @@ let package = Package(
             ]),
         // The libraries' system calls, so that their Swift is the same on all platforms.
         .target(name: "CPlatformCalls", path: "Modules/Foundation/CPlatformCalls"),
-        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage"]),
+        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage", nioPosix]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
         module(

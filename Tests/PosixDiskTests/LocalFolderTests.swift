@@ -75,4 +75,19 @@ import Testing
             }
         }
     }
+
+    @Test func `a cancelled task still writes, lists and closes`() async {
+        await #expect(processExitsWith: .success) {
+            try await LocalFolderTests.inNewDirectory {
+                try await Task {
+                    withUnsafeCurrentTask { $0?.cancel() }
+                    let store = try await AsyncLocalStore(folder: "a/data")
+                    try await store.put("milk", for: "cart")
+                    try #require(try await store.entries().count == 1)
+                    try await store.close()
+                }.value
+                try #require(try LocalStore(folder: "a/data").get("cart") == ByteBuffer(string: "milk"))
+            }
+        }
+    }
 }

@@ -1,19 +1,17 @@
-import Dispatch
 public import StateMachines
 public import Storage
-import Synchronization
 
 /// A `LocalStore` for tasks. It waits for the disk on threads of its own, so that a slow disk stalls no other task.
+/// One thread writes and eight read, until the store is released.
 ///
 /// Its methods are those of `LocalStore`. A cancellation does not end them, so their outcome is always known.
 public final class AsyncLocalStore: Sendable {
     /// The same store, for callers that may block.
     public let blocking: LocalStore
 
-    // A serial queue has a thread of its own while it works. A concurrent one would use those that run tasks.
-    private let writer: DispatchQueue = DispatchQueue(label: "toystore.local.writer")
-    private let readers: [DispatchQueue] = (0..<8).map { _ in DispatchQueue(label: "toystore.local.reader") }
-    private let readCount: Atomic<Int> = Atomic(0)
+    /// There is only one, so that `close` comes after the writes that have begun.
+    private let writer: DiskThreads = DiskThreads(count: 1)
+    private let readers: DiskThreads = DiskThreads(count: 8)
 
     /// Wraps an open store.
     public init(_ store: LocalStore) {
@@ -22,8 +20,7 @@ public final class AsyncLocalStore: Sendable {
 
     /// Opens the store in a folder, and creates both if they do not exist.
     public convenience init(folder: String) async throws(StorageFailure) {
-        let opener: DispatchQueue = DispatchQueue(label: "toystore.local.opener")
-        self.init(try await Self.run(on: opener) { () throws(StorageFailure) in try LocalStore(folder: folder) })
+        self.init(try await DiskThreads(count: 1).run { () throws(StorageFailure) in try LocalStore(folder: folder) })
     }
 
     /// Returns the value of a key, or `nil` if it has none.
@@ -34,7 +31,7 @@ public final class AsyncLocalStore: Sendable {
     /// Returns the value of a key of any bytes.
     public func get(_ key: ByteBuffer) async throws(StorageFailure) -> ByteBuffer? {
         if let value = try blocking.getIfCached(key) { return value }
-        return try await Self.run(on: reader) { [blocking] () throws(StorageFailure) in try blocking.get(key) }
+        return try await readers.run { [blocking] () throws(StorageFailure) in try blocking.get(key) }
     }
 
     /// Returns the first entries whose keys begin with a prefix, in the order of their bytes.
@@ -48,7 +45,7 @@ public final class AsyncLocalStore: Sendable {
     public func entries(prefix: ByteBuffer, after: ByteBuffer? = nil, limit: Int = 1000) async throws(StorageFailure)
         -> [LocalStore.Entry]
     {
-        try await Self.run(on: reader) { [blocking] () throws(StorageFailure) in
+        try await readers.run { [blocking] () throws(StorageFailure) in
             try blocking.entries(prefix: prefix, after: after, limit: limit)
         }
     }
@@ -83,24 +80,11 @@ public final class AsyncLocalStore: Sendable {
     /// Applies a batch as a whole.
     public func write(_ batch: LocalStore.Batch) async throws(StorageFailure) {
         let ticket: GroupCommit.Ticket = try blocking.begin(batch)
-        try await Self.run(on: writer) { [blocking] () throws(StorageFailure) in try blocking.commits.finish(ticket) }
+        try await writer.run { [blocking] () throws(StorageFailure) in try blocking.commits.finish(ticket) }
     }
 
     /// Closes the store after the writes that have begun, and frees its folder for others.
     public func close() async throws(StorageFailure) {
-        try await Self.run(on: writer) { [blocking] () throws(StorageFailure) in try blocking.close() }
-    }
-
-    private var reader: DispatchQueue {
-        readers[readCount.wrappingAdd(1, ordering: .relaxed).oldValue & (readers.count - 1)]
-    }
-
-    private static func run<Value: Sendable>(
-        on queue: DispatchQueue, _ work: @escaping @Sendable () throws(StorageFailure) -> Value
-    ) async throws(StorageFailure) -> Value {
-        let result: Result<Value, StorageFailure> = await withCheckedContinuation { continuation in
-            queue.async { continuation.resume(returning: Result(catching: work)) }
-        }
-        return try result.get()
+        try await writer.run { [blocking] () throws(StorageFailure) in try blocking.close() }
     }
 }
