@@ -33,7 +33,7 @@ import Testing
         ContextToken(Self.context, key: Self.key).encode(into: &longer)
         longer.writeInteger(UInt8(0))
         let texts = [
-            "", "none", "AA", text + "=", text + "A", String(text.dropLast()), " " + text, Base64URL.encode(longer),
+            "", "none", "AA", text + "=", text + "A", String(text.dropLast()), " " + text, Base64.url.encode(longer),
         ]
         for text in texts {
             do throws(ContextToken.Failure) {
@@ -45,37 +45,6 @@ import Testing
         }
         #expect(throws: ContextToken.Failure.malformed(.tooLarge("actors", limit: 1))) {
             try ContextToken(text: text, key: Self.key, limits: CausalityLimits(actors: 1))
-        }
-    }
-
-    @Test func `base64url gives the texts of RFC 4648 without padding, and accepts no others`() {
-        let pairs = [
-            ("", ""), ("f", "Zg"), ("fo", "Zm8"), ("foo", "Zm9v"), ("foob", "Zm9vYg"), ("fooba", "Zm9vYmE"),
-            ("foobar", "Zm9vYmFy"),
-        ]
-        for (bytes, text) in pairs {
-            #expect(Base64URL.encode(ByteBuffer(string: bytes)) == text)
-            #expect(Base64URL.decode(text) == ByteBuffer(string: bytes))
-        }
-        #expect(Base64URL.encode(ByteBuffer(bytes: [0xfb, 0xff])) == "-_8")
-        for text in ["Z", "Zm9vY", "Zh", "Zm9=", "Zg==", "Zm 8", "+/8", "é"] {
-            #expect(Base64URL.decode(text) == nil, "\(text)")
-        }
-    }
-
-    @Test func `any bytes survive base64url, and every accepted text is the encoding of its bytes`() {
-        var generator = SeededGenerator(seed: 3)
-        for _ in 0..<2_000 {
-            let bytes = ByteBuffer(
-                bytes: (0..<generator.below(40)).map { _ in UInt8.random(in: 0...255, using: &generator) })
-            var text = Array(Base64URL.encode(bytes).utf8)
-            #expect(Base64URL.decode(String(decoding: text, as: UTF8.self)) == bytes)
-            guard !text.isEmpty else { continue }
-            text[Int(generator.below(UInt64(text.count)))] = UInt8(generator.below(128))
-            let changed = String(decoding: text, as: UTF8.self)
-            if let decoded = Base64URL.decode(changed) {
-                #expect(Base64URL.encode(decoded) == changed)
-            }
         }
     }
 }

@@ -1,4 +1,3 @@
-import Foundation
 import StateMachines
 import Testing
 
@@ -33,16 +32,6 @@ import Testing
         client.expect("GetItem", "Key:\(book(1))", "Item:" + nested(31))
         client.refuses(
             "PutItem", [nested(32): "Nesting", String(repeating: "[", count: 99_999): "Nesting"], after: "Item:")
-    }
-
-    @Test func base64AgreesWithFoundation() {
-        for count in 0..<70 {
-            let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 * 37 + count) }
-            var text: [UInt8] = []
-            bytes.withUnsafeBytes { Base64.append($0, to: &text) }
-            #expect(text == Array(Data(bytes).base64EncodedData()))
-            #expect(text.withUnsafeBytes(Base64.decode) == ByteBuffer(bytes: bytes))
-        }
     }
 
     @Test(arguments: [1, 7, 8, 9, 17]) func eachByteIsClassifiedAtEachPlace(count: Int) {

@@ -61,10 +61,10 @@ extension FuzzTarget {
             message([RedisAnswer([RedisAnswer.Entry(name: key, count: 2)])]),
             FuzzTarget(texts: [cursor.text, next.text], run: readCursor),
             // The bytes of a cursor, which get a valid checksum.
-            FuzzTarget(seeds: [cursor.text, next.text].compactMap(Base64URL.decode)) { input in
+            FuzzTarget(seeds: [cursor.text, next.text].compactMap(Base64.url.decode)) { input in
                 var bytes: ByteBuffer = ByteBuffer(bytes: input.readableBytesView.dropLast(4))
                 bytes.writeInteger(UInt32(truncatingIfNeeded: Checksum.of(bytes, seed: 0)))
-                readCursor(Base64URL.encode(bytes))
+                readCursor(Base64.url.encode(bytes))
             },
         ])
     }

@@ -18,7 +18,7 @@ struct CursorTextTests {
         #expect(range.text == Self.rangeText)
         #expect(ChangeCursor(text: Self.changesText) == Samples.cursor && RangeCursor(text: Self.rangeText) == range)
         #expect(
-            Base64URL.decode(Self.changesText)?.readableBytesView.dropLast(4).elementsEqual(
+            Base64.url.decode(Self.changesText)?.readableBytesView.dropLast(4).elementsEqual(
                 bytes("01" + Samples.cursorBytes)) == true)
     }
 

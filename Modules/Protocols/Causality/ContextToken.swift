@@ -52,7 +52,7 @@ public struct ContextToken: Hashable, Sendable {
 
     /// Reads the text form of a token that was sent for `key`.
     public init(text: String, key: ByteBuffer, limits: CausalityLimits = .client) throws(Failure) {
-        guard var bytes = Base64URL.decode(text) else { throw .malformed(.invalid("token text")) }
+        guard var bytes = Base64.url.decode(text) else { throw .malformed(.invalid("token text")) }
         try self.init(decoding: &bytes, key: key, limits: limits)
     }
 
@@ -67,7 +67,7 @@ public struct ContextToken: Hashable, Sendable {
     public var text: String {
         var bytes = ByteBuffer()
         encode(into: &bytes)
-        return Base64URL.encode(bytes)
+        return Base64.url.encode(bytes)
     }
 
     private static func check(of key: ByteBuffer) -> UInt32 {

@@ -148,13 +148,13 @@ enum CursorText {
         var bytes: ByteBuffer = ByteBuffer(integer: kind.rawValue)
         body(&bytes)
         bytes.writeInteger(UInt32(truncatingIfNeeded: Checksum.of(bytes, seed: 0)))
-        return Base64URL.encode(bytes)
+        return Base64.url.encode(bytes)
     }
 
     static func decode<Cursor>(
         _ text: String, as kind: Kind, _ body: (inout ByteBuffer) throws(DecodingFailure) -> Cursor
     ) -> Cursor? {
-        guard var all = Base64URL.decode(text), all.readableBytes > 4,
+        guard var all = Base64.url.decode(text), all.readableBytes > 4,
             var bytes = all.readSlice(length: all.readableBytes - 4),
             all.readInteger(as: UInt32.self) == UInt32(truncatingIfNeeded: Checksum.of(bytes, seed: 0)),
             bytes.readInteger(as: UInt8.self) == kind.rawValue, let cursor = try? body(&bytes)

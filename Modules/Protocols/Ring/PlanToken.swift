@@ -27,7 +27,7 @@ public struct PlanToken: Hashable, Sendable {
 
     /// Reads the text form of a token.
     public init(text: String) throws(DecodingFailure) {
-        guard text.utf8.count <= 8192, var buffer = Base64URL.decode(text) else { throw .invalid("a plan") }
+        guard text.utf8.count <= 8192, var buffer = Base64.url.decode(text) else { throw .invalid("a plan") }
         basis = try buffer.decodeInteger("the basis of a plan")
         balancesTables = buffer.getInteger(at: buffer.readerIndex) == Self.balancingTag
         if balancesTables { buffer.moveReaderIndex(forwardBy: 1) }
@@ -48,6 +48,6 @@ public struct PlanToken: Hashable, Sendable {
         for change in changes {
             change.encode(into: &buffer)
         }
-        return Base64URL.encode(buffer)
+        return Base64.url.encode(buffer)
     }
 }

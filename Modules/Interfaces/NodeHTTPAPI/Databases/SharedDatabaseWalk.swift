@@ -49,7 +49,7 @@ struct SharedDatabaseWalk {
         for prefix in request.isReversed ? prefixes.reversed() : prefixes {
             while let range = part(within: prefix) {
                 guard queryCount < Self.queryLimit, page.keys.count < request.limit else {
-                    page.next = Base64URL.encode(request.isReversed ? range.end ?? ByteBuffer() : range.start)
+                    page.next = Base64.url.encode(request.isReversed ? range.end ?? ByteBuffer() : range.start)
                     return page
                 }
                 let query: RangeRequest = RangeRequest(
@@ -81,7 +81,7 @@ struct SharedDatabaseWalk {
             if let folder = request.folder(of: after) { skip(prefix: Self.stored(folder, in: request.database)) }
         }
         guard let cursor = request.cursor else { return }
-        guard let bound = Base64URL.decode(cursor), (1...RequestLimits.keyBytes).contains(bound.readableBytes) else {
+        guard let bound = Base64.url.decode(cursor), (1...RequestLimits.keyBytes).contains(bound.readableBytes) else {
             throw .foreignDatabaseCursor
         }
         rest = request.isReversed ? rest?.before(bound) : rest?.from(bound)

@@ -50,7 +50,7 @@ struct CollectionReader {
         guard text.withUnsafeReadableBytes({ $0.starts(with: prefix) }) else { return text }
         var digits = text
         digits.moveReaderIndex(forwardBy: prefix.count)
-        return Base64URL.decode(String(buffer: digits))
+        return Base64.url.decode(digits)
     }
 
     private static func unescaped(_ text: ByteBuffer) -> ByteBuffer? {

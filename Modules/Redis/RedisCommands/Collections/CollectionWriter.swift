@@ -32,7 +32,7 @@ struct CollectionWriter {
             case .binary:
                 json.writeString {
                     $0 += Self.binaryPrefix
-                    $0 += Base64URL.encode(element).utf8
+                    Base64.url.append(element, to: &$0)
                 }
             }
         }

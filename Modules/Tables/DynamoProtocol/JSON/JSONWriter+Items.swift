@@ -74,7 +74,7 @@ extension JSONWriter {
         switch value {
         case .string(let text): write(text: text)
         case .number(let number): writeString { $0 += number.description.utf8 }
-        case .binary(let data): data.withUnsafeReadableBytes { data in writeString { Base64.append(data, to: &$0) } }
+        case .binary(let data): writeString { Base64.standard.append(data, to: &$0) }
         case .boolean(let flag): write(json: flag.description)
         case .null: write(json: "true")
         case .map(let item): write(item)

@@ -51,7 +51,7 @@ struct ValueReader {
         case .boolean: return .boolean(try json.flag())
         case .map: return .map(try item(&json, depth: depth + 1))
         case .binary:
-            if let bytes = try json.string().withUnsafeReadableBytes(Base64.decode) { return .binary(bytes) }
+            if let bytes = Base64.standard.decode(try json.string()) { return .binary(bytes) }
             throw TableError(.serialization, "A binary value is not valid Base64 with padding")
         case .null:
             guard try json.flag() else { throw .parameter("Null attribute value types must have the value of true") }

@@ -18,17 +18,16 @@ struct NextToken: Equatable, Sendable {
     }
 
     init(_ given: Parameter) throws(TableError) {
-        let text = ByteBuffer(string: try given.text(1...32768))
-        guard var bytes = text.withUnsafeReadableBytes(Base64.decode), let hash = try? UInt64(decoding: &bytes),
+        let text = try given.text(1...32768)
+        guard var bytes = Base64.standard.decode(text), let hash = try? UInt64(decoding: &bytes),
             let key = try? Item(packed: bytes)
         else { throw Self.mismatch }
         (self.key, self.hash) = (key, hash)
     }
 
     var text: String {
-        var (bytes, text): (ByteBuffer, [UInt8]) = (ByteBuffer(), [])
+        var bytes: ByteBuffer = ByteBuffer()
         bytes.pack(hash, key)
-        bytes.withUnsafeReadableBytes { Base64.append($0, to: &text) }
-        return String(decoding: text, as: UTF8.self)
+        return Base64.standard.encode(bytes)
     }
 }

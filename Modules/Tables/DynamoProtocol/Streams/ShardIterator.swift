@@ -19,7 +19,7 @@ struct ShardIterator {
     init(_ member: Parameter) throws(TableError) {
         let text = try member.bytes()
         try member.check(text.readableBytes, in: 1...2048)
-        guard var bytes = text.withUnsafeReadableBytes({ Base64.decode($0) }),
+        guard var bytes = Base64.standard.decode(text),
             let checksum = try? UInt64(decoding: &bytes), checksum == Checksum.of(bytes, seed: Self.format),
             let stream = try? StreamName(decoding: &bytes), let place = try? StreamIterator(packed: bytes),
             (try? member.checked(stream.table)) != nil
@@ -32,8 +32,6 @@ struct ShardIterator {
         content.pack(stream, place)
         var bytes = Checksum.of(content, seed: Self.format).packed
         bytes.writeImmutableBuffer(content)
-        var text: [UInt8] = []
-        bytes.withUnsafeReadableBytes { Base64.append($0, to: &text) }
-        return String(decoding: text, as: UTF8.self)
+        return Base64.standard.encode(bytes)
     }
 }
