@@ -317,7 +317,7 @@ let package = Package(
         tests("RequestTracing", ["StateMachines", "WireFormat", tracing, inMemoryTracing]),
         module(
             "TraceExport", in: "Telemetry",
-            ["StateMachines", "RequestTracing", tracing, logging, serviceLifecycle, nioCore, nioPosix, nioHTTP1]),
+            ["StateMachines", "RequestTracing", "HTTPPosting", tracing, logging, serviceLifecycle]),
         tests("TraceExport", ["StateMachines", "WireFormat", "RequestTracing", tracing, logging]),
         module("AsyncNodeService", in: "Node", ["StateMachines", "Coordinator", "NodeCore"]),
         tests("AsyncNodeService"),
@@ -411,6 +411,8 @@ let package = Package(
             ]),
         .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
+        module("HTTPPosting", in: "Interfaces", ["StateMachines", nioCore, nioPosix, nioHTTP1]),
+        tests("HTTPPosting", ["StateMachines", "PortFixture", nioCore, nioPosix]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests(
             "HTTPServing",
@@ -629,6 +631,7 @@ let package = Package(
                 "DynamoProtocol", "GroupKinds", "KeyQueries", "NodeCore", "PosixDisk", "ProcessOutput", "RedisCommands",
                 "RedisImports", "Ring", "StateMachines", "Storage", "TableEngine", "TableTriggers", "WireFormat",
                 argumentParser, heap, nioLocks, nioCore, nioHTTP1, nioPosix, nioSSL, "StandbyFollowing", "Standby",
+                "HTTPPosting",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -642,7 +645,7 @@ let package = Package(
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
                 "ClusterArchive",
                 "TableTriggers", "IdealComponents", "CommandSupport", "DataExports", "DataBackups", "Standby",
-                "StandbyFollowing",
+                "StandbyFollowing", "HTTPPosting",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

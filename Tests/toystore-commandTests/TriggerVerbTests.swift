@@ -1,3 +1,5 @@
+import HTTPPosting
+import StateMachines
 import TableEngine
 import TableTriggers
 import Testing
@@ -33,8 +35,9 @@ private struct RefusingEndpoint: StreamEndpoint {
     }
 
     @Test func `a URL keeps its escapes, and has neither a login nor a further line`() throws {
-        let url: FunctionURL = try FunctionURL("http://[::1]:9000/a%2Fb?c=%20", environment: [:])
-        #expect((url.host, url.port, url.authority, url.target) == ("::1", 9000, "[::1]:9000", "/a%2Fb?c=%20"))
+        let url = try FunctionURL("http://[::1]:9000/a%2Fb?c=%20", environment: [:]).destination
+        #expect(url.server == Endpoint(host: "::1", port: 9000))
+        #expect((url.authority, url.target) == ("[::1]:9000", "/a%2Fb?c=%20"))
         for text in ["ftp://h/", "http://", "http://h:0/", "http://a:b@h/", "http://h/\r\nA: b", "http://h/#a"] {
             #expect(throws: CommandFailure.self) { try FunctionURL(text, environment: [:]) }
         }

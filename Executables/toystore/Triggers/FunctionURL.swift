@@ -1,6 +1,8 @@
 import CommandSupport
 import FoundationEssentials
+import HTTPPosting
 import NIOCore
+import StateMachines
 
 #if TLS
 import ClusterSecrets
@@ -9,15 +11,7 @@ import NIOSSL
 
 /// Where a trigger posts its events. No message quotes the path or the query, which may have a secret.
 struct FunctionURL: Sendable {
-    typealias Encryption = @Sendable (any Channel) throws -> Void
-
-    let host: String
-    let port: Int
-    /// The header `Host`.
-    let authority: String
-    /// The path and the query.
-    let target: String
-    let encrypt: Encryption?
+    let destination: PostDestination
 
     init(_ text: String, environment: [String: String]) throws(CommandFailure) {
         guard let url = URLComponents(string: text, encodingInvalidCharacters: false),
@@ -27,14 +21,17 @@ struct FunctionURL: Sendable {
         else {
             throw CommandFailure(.usage, "--url takes a URL such as http://127.0.0.1:9000/events, without a login.")
         }
-        host = name.filter { $0 != "[" && $0 != "]" }
-        port = url.port ?? usualPort
-        authority = port == usualPort ? name : "\(name):\(port)"
-        target = (url.path.isEmpty ? "/" : url.percentEncodedPath) + (url.percentEncodedQuery.map { "?\($0)" } ?? "")
-        encrypt = scheme == "https" ? try Self.encryption(to: host, trusting: environment["SSL_CERT_FILE"]) : nil
+        let (host, port): (String, Int) = (name.filter { $0 != "[" && $0 != "]" }, url.port ?? usualPort)
+        destination = PostDestination(
+            server: Endpoint(host: host, port: port), authority: port == usualPort ? name : "\(name):\(port)",
+            target: (url.path.isEmpty ? "/" : url.percentEncodedPath)
+                + (url.percentEncodedQuery.map { "?\($0)" } ?? ""),
+            encrypt: scheme == "https" ? try Self.encryption(to: host, trusting: environment["SSL_CERT_FILE"]) : nil)
     }
 
-    private static func encryption(to host: String, trusting file: String?) throws(CommandFailure) -> Encryption {
+    private static func encryption(to host: String, trusting file: String?) throws(CommandFailure)
+        -> PostDestination.Encryption
+    {
         #if TLS
         var settings: TLSConfiguration = .makeClientConfiguration()
         settings.minimumTLSVersion = .tlsv12

@@ -2,7 +2,7 @@ import FoundationEssentials
 
 /// A collector's response to an export.
 struct CollectorResponse: Sendable {
-    /// The most bytes of a body that are kept.
+    /// The size of a body beyond which it is not read, in bytes.
     static let bodyByteLimit = 64 << 10
     private static let messageLimit = 300
 

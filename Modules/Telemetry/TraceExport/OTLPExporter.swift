@@ -1,3 +1,4 @@
+import HTTPPosting
 public import Logging
 public import ServiceLifecycle
 public import StateMachines
@@ -66,11 +67,17 @@ public final class OTLPExporter: Service {
 
     /// Sends spans, and returns the reason if the collector has not taken all of them.
     private func send(_ spans: [SpanRecord]) async -> String? {
-        do {
-            let json = try OTLPDocument(spans, node: node, cluster: cluster).json()
-            return try await JSONPost.send(json, to: collector, path: "/v1/traces").reasonForLoss
-        } catch {
-            return "\(error)"
+        let json: ByteBuffer
+        do { json = try OTLPDocument(spans, node: node, cluster: cluster).json() } catch { return "\(error)" }
+        let destination = PostDestination(server: collector, authority: "\(collector)", target: "/v1/traces")
+        // A node that stops may have to wait for two requests, so the time limit is short.
+        switch await JSONPost.send(
+            json, to: destination, bodyByteLimit: CollectorResponse.bodyByteLimit, timeout: .seconds(1))
+        {
+        case .responded(let response), .incomplete(let response, _):
+            return CollectorResponse(status: response.status, body: response.body).reasonForLoss
+        case .unsent(.error(let reason)), .unanswered(.error(let reason)): return reason
+        case .unsent(.deadline), .unanswered(.deadline): return "it has not responded within a second"
         }
     }
 }
