@@ -309,7 +309,7 @@ let package = Package(
             ]),
         // The libraries' system calls, so that their Swift is the same on all platforms.
         .target(name: "CPlatformCalls", path: "Modules/Foundation/CPlatformCalls"),
-        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage"]),
+        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage", nioPosix]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
         module(
@@ -317,7 +317,7 @@ let package = Package(
         tests("RequestTracing", ["StateMachines", "WireFormat", tracing, inMemoryTracing]),
         module(
             "TraceExport", in: "Telemetry",
-            ["StateMachines", "RequestTracing", tracing, logging, serviceLifecycle, nioCore, nioPosix, nioHTTP1]),
+            ["StateMachines", "RequestTracing", "HTTPPosting", tracing, logging, serviceLifecycle]),
         tests("TraceExport", ["StateMachines", "WireFormat", "RequestTracing", tracing, logging]),
         module("AsyncNodeService", in: "Node", ["StateMachines", "Coordinator", "NodeCore"]),
         tests("AsyncNodeService"),
@@ -333,7 +333,7 @@ let package = Package(
         module(
             "ClusterSecrets", in: "Security",
             ["AccessControl", "CPlatformCalls", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
-        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded]),
+        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded, x509, asn1]),
         module(
             "ArchivePlaces", in: "Archiving",
             [
@@ -411,6 +411,8 @@ let package = Package(
             ]),
         .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
+        module("HTTPPosting", in: "Interfaces", ["StateMachines", nioCore, nioPosix, nioHTTP1]),
+        tests("HTTPPosting", ["StateMachines", "PortFixture", nioCore, nioPosix]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests(
             "HTTPServing",
@@ -629,6 +631,7 @@ let package = Package(
                 "DynamoProtocol", "GroupKinds", "KeyQueries", "NodeCore", "PosixDisk", "ProcessOutput", "RedisCommands",
                 "RedisImports", "Ring", "StateMachines", "Storage", "TableEngine", "TableTriggers", "WireFormat",
                 argumentParser, heap, nioLocks, nioCore, nioHTTP1, nioPosix, nioSSL, "StandbyFollowing", "Standby",
+                "HTTPPosting",
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -642,7 +645,7 @@ let package = Package(
                 "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
                 "ClusterArchive",
                 "TableTriggers", "IdealComponents", "CommandSupport", "DataExports", "DataBackups", "Standby",
-                "StandbyFollowing",
+                "StandbyFollowing", "HTTPPosting",
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",
