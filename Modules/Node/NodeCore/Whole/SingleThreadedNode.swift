@@ -167,6 +167,9 @@ public final class SingleThreadedNode: StateMachine {
     /// The state of the store's damage, or `nil` if it has none.
     package var damage: DamageState? { control.condition.damage(of: store.reader) }
 
+    /// The removed members that go on as a cluster of their own, for which the health check fails.
+    package var estrangedMembers: [NodeID] { control.condition.cluster.splitWatch.estranged }
+
     /// The number of partitions in which the node does not vote yet.
     package var catchingUpCount: Int { control.catchingUpCount }
 

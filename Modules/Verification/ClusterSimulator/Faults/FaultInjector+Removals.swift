@@ -41,9 +41,30 @@ extension FaultInjector {
             world.marks.count(.removedNodeHandedOver)
             retire(host, in: world)
         }
+        if isOver, mayRemoveRunningMembers { endSplit(in: world) }
         for case .removalHeldBack(let member) in membership.conflicts
         where !removals.contains(member) && !world.hosts.contains(where: { $0.id == member && !$0.isGone }) {
             remove(member, in: world)
+        }
+    }
+
+    /// Stops the smaller side of a cluster that reports a split, as Recovery.md says. Two sides that have removed each
+    /// other's members merge only while they have one in common, and that one may have left.
+    private mutating func endSplit(in world: World) {
+        func side(of host: SimulatedHost) -> [SimulatedHost] {
+            world.hosts.filter { !$0.isGone && host.node?.view.ring.index(of: $0.id) != nil }
+        }
+        for reporter in world.hosts {
+            for other in world.hosts where reporter.node?.estrangedMembers.contains(other.id) == true {
+                let (kept, stopped): ([SimulatedHost], [SimulatedHost]) = (side(of: reporter), side(of: other))
+                guard stopped.count <= kept.count, !stopped.contains(where: { host in kept.contains { $0 === host } })
+                else { continue }
+                for host in stopped {
+                    world.report("host \(host.index) is on the other side of a split, and is stopped")
+                    abandonedDisks += 1
+                    retire(host, in: world)
+                }
+            }
         }
     }
 
