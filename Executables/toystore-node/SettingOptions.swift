@@ -59,9 +59,7 @@ extension Setting {
 
     private var help: ArgumentHelp {
         let ending = defaultText.map { " (default: \($0))" } ?? ""
-        // A setting that this build rejects must not look as if it worked.
-        return ArgumentHelp(
-            summary + ending, valueName: valueName, visibility: unavailability == nil ? .default : .hidden)
+        return ArgumentHelp(summary + ending, valueName: valueName)
     }
 
     private var completionKind: CompletionKind? {

@@ -44,7 +44,7 @@ import Testing
     }
 
     @Test func `an interrupted restore can go on, until the cluster writes a key that it has not reached`() throws {
-        _ = try other.restore(Array(entries.prefix(1)), .merge(readUnder: nil))
+        _ = try other.restore(Array(entries.prefix(1)), .mergeRegardlessOfReaping)
         try other.write(entries[0].key.text, "later")
         try other.write("x", "own")
         #expect(try !comparison().mixesHistories(hasKeys: true))

@@ -142,18 +142,18 @@ import Testing
 
     @Test func `a key that does not fit into a request is named, and the others are restored`() throws {
         let entries = [entry("large", siblings: 15, bytes: 1 << 20), entry("small")]
-        let batch = RestoreBatch(entries, mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        let batch = RestoreBatch(entries)
         try #require(batch.tally.tooLarge.map(\.text) == ["large"])
-        let tally = try #require(try cluster.restore(entries, .merge(readUnder: nil)))
+        let tally = try #require(try cluster.restore(entries, .mergeRegardlessOfReaping))
         #expect(tally.merged == 1 && tally.tooLarge.map(\.text) == ["large"])
     }
 
     @Test func `a key counts as left out only if no owner has stored it`() {
         let entries = ["a", "b", "c", "d"].map { entry($0) }
-        var batch = RestoreBatch(entries, mode: .merge(readUnder: nil), keeper: .zero, time: 1)
-        let isAnswered = batch.handle(
-            [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing())
-        #expect(isAnswered && batch.isDone && batch.tally.merged == 2)
+        var batch = RestoreBatch(entries)
+        let outcome = batch.advance(
+            with: [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing())
+        #expect(outcome == .advanced && batch.isDone && batch.tally.merged == 2)
         #expect(batch.tally.belowQuorum.map(\.text) == ["b"] && batch.tally.tooLarge.map(\.text) == ["b", "d"])
         #expect(batch.tally.incomplete == Set(cluster.members.prefix(2).map(\.id)))
     }

@@ -37,9 +37,9 @@ import VirtualDisk
     }
 
     private func isMerged(without down: [NodeID]) -> Bool {
-        var batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        var batch = RestoreBatch([entry])
         let responses = batch.requests(in: ring).map { down.contains($0.member) ? BackupResponse.busy : .done }
-        return batch.handle(responses, in: ring)
+        return batch.advance(with: responses, in: ring) == .advanced
     }
 
     @Test func `a merge needs a majority of the holders, which reads ask, and of the owners`() {
@@ -57,7 +57,7 @@ import VirtualDisk
             membership.merge(member)
         }
         let balanced = HashRing(membership, configuration: ring.configuration)
-        let batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        let batch = RestoreBatch([entry])
         var bytes = ByteBuffer()
         batch.requests(in: isCurrent ? balanced : ring)[0].encode(into: &bytes)
         var request = try BackupRequest(decoding: &bytes)
@@ -73,7 +73,7 @@ import VirtualDisk
     }
 
     @Test func `a former owner takes a merge only from a sender that knows its role`() throws {
-        let batch = RestoreBatch([entry], mode: .merge(readUnder: nil), keeper: .zero, time: 1)
+        let batch = RestoreBatch([entry])
         let request = try #require(batch.requests(in: ring).first { $0.member == formerOwners[0] })
         var bytes = ByteBuffer()
         request.encode(into: &bytes)
@@ -83,12 +83,17 @@ import VirtualDisk
         func admission(at member: NodeID, heldKeys: Set<ByteBuffer>) -> MergeAdmission {
             reader.admit([entry], heldKeys: heldKeys, readUnder: nil, at: member, in: ring)
         }
-        // Released programs compare this sentence.
-        let notOwner = BackupResponse.failed("it does not own all keys that it was sent")
         #expect(admission(at: formerOwners[0], heldKeys: [entry.key]) == .merge([entry]))
-        #expect(admission(at: formerOwners[0], heldKeys: []) == .reject(notOwner))
+        #expect(admission(at: formerOwners[0], heldKeys: []) == .reject(.notOwner))
         let stranger = try #require(ring.members.map(\.id).first { !(owners + formerOwners).contains($0) })
-        #expect(admission(at: stranger, heldKeys: [entry.key]) == .reject(notOwner))
-        #expect(RestoreReply(notOwner) == .notOwner)
+        #expect(admission(at: stranger, heldKeys: [entry.key]) == .reject(.notOwner))
+    }
+
+    @Test func `the refusal of a member with another ring travels as a failure with one sentence`() throws {
+        var (bytes, expected) = (ByteBuffer(), ByteBuffer(bytes: [8, 41]))
+        expected.writeString("it does not own all keys that it was sent")
+        BackupResponse.notOwner.encode(into: &bytes)
+        #expect(bytes == expected)
+        #expect(try RestoreReply(BackupResponse(decoding: &bytes)) == .notOwner)
     }
 }

@@ -22,6 +22,13 @@ import VirtualDisk
         tally.map { [$0.merged, $0.known, $0.quarantined] }
     }
 
+    private func course(
+        of manifest: BackupManifest, damaged: Set<NodeID> = [], into cluster: ClusterDescription,
+        with contents: RestorePlan.Contents = .keys, choice: RestorePlan.Choice = .open
+    ) throws -> RestoreCourse {
+        try RestorePlan(for: manifest, damaged: damaged, into: cluster, with: contents, choice: choice).course
+    }
+
     @Test func `the reader merges the copies of all members`() throws {
         try cluster.write("gone", nil, at: [1])
         try cluster.write("changed", "left", at: [0])
@@ -87,11 +94,11 @@ import VirtualDisk
     @Test func `a new cluster with another ring gets everything, and a repetition writes nothing`() throws {
         let manifest = try cluster.backUp(into: directory).0
         let other = try TestCluster(2, id: 2, partitions: 32, hash: .md5)
-        let mode = try RestoreMode(for: manifest, into: other.description, revives: nil)
-        #expect(numbers(try other.restore(try directory.entries(), mode)) == [3, 0, 0])
+        let chosen = try course(of: manifest, into: other.description)
+        #expect(numbers(try other.restore(try directory.entries(), chosen)) == [3, 0, 0])
         try other.write("changed", "new")
         let sizes = other.members.map(\.engine.statistics.logBytes)
-        #expect(numbers(try other.restore(try directory.entries(), mode)) == [3, 0, 0])
+        #expect(numbers(try other.restore(try directory.entries(), chosen)) == [3, 0, 0])
         #expect(other.members.map(\.engine.statistics.logBytes) == sizes)
         for member in other.members {
             #expect(try member.values(of: "kept") + member.values(of: "changed") == ["old", "new"])
@@ -104,47 +111,47 @@ import VirtualDisk
         let early = cluster.description
         try cluster.write("changed", "new", at: [1, 2])
         try cluster.deleteAndReap("gone")
-        let mode = try RestoreMode(for: manifest, into: isLate ? early : cluster.description, revives: nil)
-        #expect(mode == (isLate ? .merge(readUnder: .first) : .quarantine))
-        #expect(numbers(try cluster.restore(try directory.entries(), mode)) == [0, 2, 1])
+        let chosen = try course(of: manifest, into: isLate ? early : cluster.description)
+        #expect(chosen == (isLate ? .mergeIntoOwn(backupGeneration: .first) : .quarantine))
+        #expect(numbers(try cluster.restore(try directory.entries(), chosen)) == [0, 2, 1])
         #expect(try cluster.members.flatMap { try $0.values(of: "gone") } == [])
         #expect(cluster.members.map(\.store.reader.quarantinedCount) == [1, 0, 0])
         let sizes = cluster.members.map(\.engine.statistics.logBytes)
-        _ = try cluster.restore(try directory.entries(), mode)
+        _ = try cluster.restore(try directory.entries(), chosen)
         #expect(cluster.members.map(\.engine.statistics.logBytes) == sizes)
     }
 
-    @Test(arguments: [RestoreMode.merge(readUnder: .first), .quarantine])
-    func `a step needs a majority of the replicas`(mode: RestoreMode) throws {
+    @Test(arguments: [RestoreCourse.mergeIntoOwn(backupGeneration: .first), .quarantine])
+    func `a step needs a majority of the replicas`(chosen: RestoreCourse) throws {
         try cluster.backUp(into: directory)
-        #expect(try cluster.restore(try directory.entries(), mode, down: [2]) != nil)
-        #expect(try cluster.restore(try directory.entries(), mode, down: [1, 2]) == nil)
+        #expect(try cluster.restore(try directory.entries(), chosen, down: [2]) != nil)
+        #expect(try cluster.restore(try directory.entries(), chosen, down: [1, 2]) == nil)
     }
 
     @Test func `the operator decides for another cluster that has reaped, and cannot revive in the same one`() throws {
         let manifest = try cluster.backUp(into: directory).0
         var other = try TestCluster(id: 2).description
         other.generation = ReapGeneration(4)
-        #expect(throws: RestoreMode.Refusal.undecided) { try RestoreMode(for: manifest, into: other, revives: nil) }
-        #expect(try RestoreMode(for: manifest, into: other, revives: true) == .merge(readUnder: nil))
-        #expect(try RestoreMode(for: manifest, into: other, revives: false) == .quarantine)
-        #expect(throws: RestoreMode.Refusal.sameCluster) {
-            try RestoreMode(for: manifest, into: cluster.description, revives: true)
+        #expect(throws: RestoreRefusal.otherClusterHasReaped) { try course(of: manifest, into: other) }
+        #expect(try course(of: manifest, into: other, choice: .revive) == .mergeRegardlessOfReaping)
+        #expect(try course(of: manifest, into: other, choice: .quarantine) == .quarantine)
+        #expect(throws: RestoreRefusal.revivalInOwnCluster) {
+            try course(of: manifest, into: cluster.description, choice: .revive)
         }
     }
 
     @Test func `only an empty cluster takes another's backup whatever it reaps meanwhile`() throws {
         let manifest = try cluster.backUp(into: directory).0
         let other = try TestCluster(id: 2).description
-        #expect(try RestoreMode(for: manifest, into: other, isEmpty: true, revives: nil) == .merge(readUnder: nil))
-        #expect(try RestoreMode(for: manifest, into: other, revives: nil) == .merge(readUnder: .first))
+        #expect(try course(of: manifest, into: other, with: .nothing) == .mergeRegardlessOfReaping)
+        #expect(try course(of: manifest, into: other) == .mergeUntilFirstReaping)
     }
 
-    @Test(arguments: [(2, RestoreMode.merge(readUnder: .first)), (3, .quarantine)])
-    func `values from a damaged log are not merged into their own cluster`(count: Int, mode: RestoreMode) throws {
+    @Test(arguments: [(2, RestoreCourse.mergeIntoOwn(backupGeneration: .first)), (3, .quarantine)])
+    func `values from a damaged log are not merged into their own cluster`(count: Int, chosen: RestoreCourse) throws {
         let manifest = try cluster.backUp(into: directory).0
         let damaged = Set(cluster.members.prefix(count).map(\.id))
-        #expect(try RestoreMode(for: manifest, damaged: damaged, into: cluster.description, revives: nil) == mode)
+        #expect(try course(of: manifest, damaged: damaged, into: cluster.description) == chosen)
     }
 
     @Test func `two objects that one commit quarantines under a key are merged`() throws {
@@ -165,8 +172,8 @@ import VirtualDisk
         let entries = [TransferEntry(key: ByteBuffer(string: "key"), object: Object())]
         let ring = try TestCluster(id: 2).description.makeRing()
         let admission = cluster.members[0].store.reader.admit(
-            entries, readUnder: nil, at: cluster.members[0].id, in: ring)
-        #expect(admission == .reject(.failed("it does not own all keys that it was sent")))
+            entries, heldKeys: [], readUnder: nil, at: cluster.members[0].id, in: ring)
+        #expect(admission == .reject(.notOwner))
     }
 
     @Test func `a backup counts as read under the generation of its oldest member`() throws {
@@ -177,14 +184,14 @@ import VirtualDisk
     @Test func `copies carry the generation of the backup, and not that of the cluster`() throws {
         let manifest = try cluster.backUp(into: directory).0
         try cluster.members[0].apply([.reaping(.enter(ReapGeneration(1)))])
-        #expect(try RestoreMode(for: manifest, into: cluster.description, revives: nil) == .merge(readUnder: .first))
+        #expect(try course(of: manifest, into: cluster.description) == .mergeIntoOwn(backupGeneration: .first))
     }
 
     @Test func `a member passes the generation of the copies on to its store, which may advance meanwhile`() throws {
         let (member, entries) = (cluster.members[0], [TransferEntry(key: ByteBuffer(string: "key"), object: Object())])
         try member.apply([.reaping(.enter(ReapGeneration(1)))])
         let ring = cluster.description.makeRing()
-        #expect(member.store.reader.admit(entries, readUnder: .first, at: member.id, in: ring) == .merge(entries))
+        #expect(member.store.reader.admit(entries, heldKeys: [], readUnder: .first, at: member.id, in: ring) == .merge(entries))
     }
 
     @Test func `a value that the cluster has replaced is not quarantined with its unknown sibling`() throws {

@@ -156,17 +156,32 @@ struct TestCluster {
     }
 
     /// Restores entries while some members are down. Returns `nil` if a step lacks a majority.
-    func restore(_ entries: [TransferEntry], _ mode: RestoreMode, down: Set<Int> = []) throws -> RestoreBatch.Tally? {
+    func restore(_ entries: [TransferEntry], _ course: RestoreCourse, down: Set<Int> = []) throws -> RestoreBatch.Tally? {
         let ring = description.makeRing()
-        var batch = RestoreBatch(entries, mode: mode, keeper: members[0].id, time: 1)
+        var batch = RestoreBatch(entries, on: course, quarantineMember: members[0].id)
         while !batch.isDone {
             let responses = try batch.requests(in: ring).map { request in
                 let index = try #require(members.firstIndex { $0.id == request.member })
                 return down.contains(index) ? .failed("it is down") : try members[index].serve(request, in: ring)
             }
-            guard batch.handle(responses, in: ring) else { return nil }
+            switch batch.advance(with: responses, in: ring) {
+            case .advanced: break
+            case .lacksQuorum: return nil
+            case .tooOld: batch.turnToQuarantine()
+            }
         }
         return batch.tally
+    }
+}
+
+extension RestoreBatch {
+    init(_ entries: [TransferEntry], on course: RestoreCourse = .mergeRegardlessOfReaping, quarantineMember: NodeID = .zero) {
+        self.init(entries, on: course, quarantineMember: quarantineMember, time: 1, entryBytes: 15 << 20)
+    }
+
+    /// Handles the responses to the requests, in their order.
+    mutating func advance(with responses: [BackupResponse], in ring: HashRing) -> Outcome {
+        advance(with: RestoreReplies(of: requests(in: ring).map(\.member), responses), in: ring)
     }
 }
 

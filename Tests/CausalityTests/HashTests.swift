@@ -12,10 +12,6 @@ import Testing
         let object = Object([("a", 2, ["value"])])
         let expected = ([3, 0x6b, 0x65, 0x79] + clock).withUnsafeBytes { Murmur3.hash128($0).0 }
         #expect(object.hash(key: Self.key) == expected)
-
-        var scratch = ByteBuffer(string: "previous content")
-        #expect(object.hash(key: Self.key, using: &scratch) == expected)
-        #expect(object.hash(key: Self.key, using: &scratch) == expected)
     }
 
     @Test func `key, context and dots change the hash; values and expiry do not`() {

@@ -32,7 +32,7 @@ import Testing
     func `listings are short, and a backup causes a pause, if there are requests`(hasRequests: Bool) {
         let (control, all) = (Self.control(), PartitionSet.all(of: 4))
         var effects = Effects<ControlEffect>()
-        if hasRequests { control.receive(.measured(RequestLatencies()), at: .zero, into: &effects) }
+        if hasRequests { control.receive(.requestsServed, at: .zero, into: &effects) }
         control.receive(.backupRead(byteCount: 1 << 16), at: Self.later, into: &effects)
         #expect(control.pauseEnd == (hasRequests ? Self.later.advanced(by: .milliseconds(30)) : nil))
         let task = control.background.pacing.paced(.scan(all, from: 0, limit: 1024), at: Self.later)
@@ -42,7 +42,7 @@ import Testing
     @Test func `a higher floor shortens the pauses`() {
         let control = Self.control(floor: 8 << 20)
         var effects = Effects<ControlEffect>()
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         control.receive(
             .stored(.transfer(.outbound, .ignored), .scanned([], next: nil)), at: Self.later, into: &effects)
         #expect(control.pauseEnd == Self.later.advanced(by: .microseconds(15_625)))
@@ -52,7 +52,7 @@ import Testing
     func `loading for a push causes a pause, and loading the keys of single hints does not`(kind: TransferKind) {
         let control = Self.control()
         var effects = Effects<ControlEffect>()
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         control.receive(.stored(.transfer(kind, .ignored), .loaded([], byteCount: 0)), at: Self.later, into: &effects)
         #expect((control.pauseEnd != nil) == (kind == .outbound))
     }
@@ -75,7 +75,7 @@ import Testing
         let caller = ControlCaller(connection: 1, requestID: 1)
         let entry = TransferEntry(key: ByteBuffer(repeating: 0, count: 1 << 16), object: Object())
         let batch = PulledBatch(entries: [entry], next: nil, refused: all, bytesLeft: 0)
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         control.receive(.stored(.request(caller), .pulled(batch)), at: Self.later, into: &effects)
         _ = effects.takeAll()
 
@@ -102,7 +102,7 @@ import Testing
     func `large deliveries take turns, and a few hints do not wait`(byteCount: Int, atOnce: Int) {
         let control = Self.control()
         var effects = Effects<ControlEffect>()
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         let entry = TransferEntry(key: ByteBuffer(repeating: 0, count: byteCount), object: Object())
         let callers = (1...2).map { ControlCaller(connection: 1, requestID: $0) }
         for caller in callers {
@@ -121,7 +121,7 @@ import Testing
     @Test func `a batch that has arrived is a step for its receiver`() {
         let (control, all) = (Self.control(), PartitionSet.all(of: RingConfiguration.standard.partitions))
         var effects = Effects<ControlEffect>()
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         control.receive(.backupRead(byteCount: 1), at: Self.later, into: &effects)
         let entry = TransferEntry(key: ByteBuffer(string: "a"), object: Object())
         let response = HandoffResponse.pulled(PulledBatch(entries: [entry], next: nil, refused: all, bytesLeft: 0))

@@ -22,7 +22,7 @@ import Testing
             own: ids[0], membership: Membership(members), restoredIncarnation: 1,
             configuration: ControlConfiguration(cluster: "virtual", ring: .standard), seed: 1)
         var effects = Effects<ControlEffect>()
-        control.receive(.measured(RequestLatencies()), at: .zero, into: &effects)
+        control.receive(.requestsServed, at: .zero, into: &effects)
         _ = effects.takeAll()
         control.receive(event, at: Instant.zero.advanced(by: .milliseconds(1)), into: &effects)
         return (effects.takeAll(), control.pauseEnd != nil)

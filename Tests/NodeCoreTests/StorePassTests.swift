@@ -79,7 +79,7 @@ private final class Recorder: StoreClient, @unchecked Sendable {
         limits.operations = 2
         var pass = queue.takeAll()
         var number = 0
-        while pass.prepare(on: store, identity, wall: 1, clock: { .zero }, limits: limits) {
+        while pass.prepare(on: store, identity, time: CommonTime(1), clock: { .zero }, limits: limits) {
             number += 1
             if failing.contains(number) {
                 disk.setFaults { call in

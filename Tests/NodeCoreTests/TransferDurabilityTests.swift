@@ -50,7 +50,7 @@ import WireFormat
             var queue = StoreQueue(ring: ring)
             _ = queue.submit(.task(task) { answer in box.answer.withLock { $0 = answer } })
             var pass = queue.takeAll()
-            while pass.prepare(on: store, identity, wall: 1, clock: { .zero }) {
+            while pass.prepare(on: store, identity, time: CommonTime(1), clock: { .zero }) {
                 var failure: StorageFailure?
                 do throws(StorageFailure) { try store.commit() } catch { failure = error }
                 for read in pass.finish(failure, on: store) {

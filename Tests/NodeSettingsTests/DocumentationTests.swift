@@ -20,8 +20,8 @@ import Testing
             "update it: WRITE_SETTINGS_TABLE=1 swift test --filter NodeSettingsTests.DocumentationTests")
     }
 
-    @Test func `every supported setting is in the table, the printed configuration and the samples`() throws {
-        let served = DaemonConfiguration.settings.filter { $0.unavailability == nil }.map(\.key)
+    @Test func `every setting is in the table, the printed configuration and the samples`() throws {
+        let served = DaemonConfiguration.settings.map(\.key)
         #expect(Set(DaemonConfiguration.settings.map(\.key)).count == DaemonConfiguration.settings.count)
         let rows = DaemonConfiguration.table.split(separator: "\n").dropFirst(2)
         #expect(rows.count == served.count && zip(rows, served).allSatisfy { $0.contains("`\($1)`") })

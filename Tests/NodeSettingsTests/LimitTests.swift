@@ -166,12 +166,9 @@ import Testing
     }
 
     @Test(arguments: ["gossip-key", "auth"])
-    func `a setting that this build does not support is rejected in every source`(_ key: String) throws {
-        let setting = try #require(DaemonConfiguration.settings.first { $0.key == key })
-        let reason = try #require(setting.unavailability)
-        #expect(refusal([key: ["file"]]) == "\(setting.flag): \(reason)")
-        #expect(refusal(variables: [setting.variable: "file"]) == "\(setting.variable): \(reason)")
-        #expect(refusal(file: "\(setting.key): file") == "node.yaml:1: \(setting.key): \(reason)")
+    func `a security setting that does not exist is rejected, and not ignored`(_ key: String) {
+        #expect(refusal([key: ["file"]])?.hasPrefix("--\(key): there is no such setting") == true)
+        #expect(refusal(file: "\(key): file")?.hasPrefix("node.yaml:1: \(key): there is no such setting") == true)
     }
 
     #if TLS

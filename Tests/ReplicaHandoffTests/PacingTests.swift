@@ -4,21 +4,6 @@ import Testing
 @testable import ReplicaHandoff
 
 @Suite struct PacingTests {
-    @Test(arguments: 1...20 as ClosedRange<UInt64>)
-    func `a percentile is within an eighth of the exact one`(seed: UInt64) {
-        var generator = SeededGenerator(seed: seed)
-        let values = (0..<500).map { _ in 70_000 + Int64(generator.below(1 << (12 + seed))) } + [-1, .max]
-        var latencies = RequestLatencies()
-        for value in values {
-            latencies.record(from: .zero, to: Instant(nanoseconds: value))
-        }
-        for (percent, rank) in [(99, 5), (90, 50)] {
-            let found = latencies.percentile(percent)
-            #expect((found / 9 * 8...found / 8 * 9).contains(Double(values.sorted(by: >)[rank])))
-            #expect(abs(latencies.share(above: found) * 100 - Double(100 - percent)) < 0.001)
-        }
-    }
-
     @Test func `a transfer is measured until the former owners have relinquished it`() {
         let pulls = PullBench()
         for (holders, isRunning) in [([2], true), ([1, 2], true), ([1], false)] as [([UInt64], Bool)] {

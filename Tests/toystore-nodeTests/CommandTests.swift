@@ -34,10 +34,10 @@ private struct Kettle: Configurable, SettingSection {
         #expect(command.arguments.filter { !$0.value.isEmpty } == [key: ["on"]])
     }
 
-    @Test func `the help has all settings that this build supports, and no others`() {
+    @Test func `the help has all settings, and no other flags`() {
         let flags = NodeCommand.helpMessage(columns: 100).split(separator: "\n")
             .filter { $0.hasPrefix("  --") }.flatMap { $0.split { ", ".contains($0) }.prefix { $0.hasPrefix("--") } }
-        let served = DaemonConfiguration.settings.filter { $0.unavailability == nil }.flatMap(\.names).map { "--\($0)" }
+        let served = DaemonConfiguration.settings.flatMap(\.names).map { "--\($0)" }
         #expect(Set(flags) == Set((served + ["--print-config", "--version"]).map { $0[...] }))
     }
 

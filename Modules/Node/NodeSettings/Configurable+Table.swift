@@ -1,7 +1,7 @@
 extension Configurable {
-    /// The table of settings for the documentation, in Markdown. It has the settings that this build supports.
+    /// The table of settings for the documentation, in Markdown.
     public static var table: String {
-        let rows = settings.filter { $0.unavailability == nil }.map { setting in
+        let rows = settings.map { setting in
             [
                 setting.names.map { "`\($0)`" }.joined(separator: ", "), setting.defaultText.map(escaped) ?? "",
                 escaped(setting.allowed),

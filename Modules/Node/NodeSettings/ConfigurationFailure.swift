@@ -17,7 +17,7 @@ public struct ConfigurationFailure: Error, Hashable, Sendable {
         case empty
         /// The key appears in the file more than once.
         case repeated
-        /// This build does not support the setting or the value, for this reason.
+        /// This build does not support the value, for this reason.
         case unavailable(String)
         /// The value contradicts another setting.
         case conflict(String)

@@ -287,12 +287,6 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "tls-min-version", \.server.oldestTLSVersion, .choice,
                 "The oldest version of TLS for clients of HTTP and Redis. The base port always needs 1.3."),
-            Setting(
-                unavailable: "gossip-key", because: "gossip is sealed with the secret of --secret-file",
-                "The keys that encrypt gossip."),
-            Setting(
-                unavailable: "auth", because: "clients log in with tokens, once the nodes have a --secret-file",
-                "The credentials of the clients that may connect."),
         ]
     }
 }

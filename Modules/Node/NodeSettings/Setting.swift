@@ -37,8 +37,6 @@ public struct Setting<Configuration: Configurable>: Sendable {
         case property
         /// The setting names the configuration file.
         case file
-        /// This build does not support the setting, for this reason.
-        case unavailable(String)
     }
 }
 
@@ -112,24 +110,13 @@ extension Setting {
 
     /// Declares the setting that names the configuration file. It can be a flag or an environment variable.
     public init(file key: String, _ summary: String) {
-        self.init(key, valueName: "file", summary, completion: .file, role: .file)
-    }
-
-    /// Declares a setting that this build does not support. The help and the documentation do not list it. It is
-    /// rejected rather than ignored, because a node that should encrypt and does not is worse than one that does not
-    /// start.
-    public init(unavailable key: String, because reason: String, valueName: String = "file", _ summary: String) {
-        self.init(key, valueName: valueName, summary, completion: .none, role: .unavailable(reason))
-    }
-
-    private init(_ key: String, valueName: String, _ summary: String, completion: SettingCompletion, role: Role) {
         self.key = key
         self.summary = summary
-        self.valueName = valueName
+        valueName = "file"
         allowed = SettingFormat.path(.file).allowed
-        self.completion = completion
+        completion = .file
         isRepeatable = false
-        self.role = role
+        role = .file
         statedDefault = nil
         refusals = [:]
         assign = { _, _ in }
@@ -168,11 +155,6 @@ extension Setting {
         return setting
     }
 
-    /// Why this build does not support the setting, or `nil` if it does.
-    public var unavailability: String? {
-        if case .unavailable(let reason) = role { reason } else { nil }
-    }
-
     /// A description of the default, or `nil` if it is empty.
     public var defaultText: String? {
         statedDefault ?? texts(in: Configuration()).flatMap { $0.first.flatMap { $0.isEmpty ? nil : $0 } }
@@ -181,10 +163,10 @@ extension Setting {
     /// Returns the value in a configuration as flags would give it, or `nil` if there is none.
     func texts(in configuration: Configuration) -> [String]? { print(configuration) }
 
-    /// Throws if this build does not support the setting, or a value that any source gives for it.
+    /// Throws if this build does not support a value that any source gives for the setting.
     func checkAvailability(_ given: GivenSettings) throws(ConfigurationFailure) {
         for value in given.all(key) {
-            if let reason = unavailability ?? refusals[value.text] {
+            if let reason = refusals[value.text] {
                 throw ConfigurationFailure(origin: value.origin, problem: .unavailable(reason))
             }
         }

@@ -18,11 +18,6 @@ extension Object {
         }
     }
 
-    /// Returns the same as ``hash(key:)``. It does not need `scratch`.
-    public func hash(key: ByteBuffer, using scratch: inout ByteBuffer) -> UInt64 {
-        hash(key: key)
-    }
-
     /// Returns the hash of the state that most writes replace, in which the actor's previous write is its last one, and
     /// the only sibling. This object covers a copy with that hash. Returns `nil` unless it has that form itself.
     package func hashBeforeLastWrite(key: ByteBuffer) -> UInt64? {

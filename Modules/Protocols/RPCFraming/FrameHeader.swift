@@ -24,9 +24,6 @@ public struct FrameKind: RawRepresentable, Hashable, Sendable {
     /// The answer to a ``ping``.
     public static let pong = FrameKind(rawValue: 4)
 
-    /// The first kind of a message.
-    public static let firstMessage = FrameKind(rawValue: 16)
-
     /// Whether the frame is a message, rather than one of the connection itself.
     @inlinable
     public var isMessage: Bool { rawValue >= 16 }

@@ -60,11 +60,6 @@ public struct BackupDirectory: Sendable {
         return found.isIntact ? found : nil
     }
 
-    /// Returns whether the directory has a file for a segment, intact or not.
-    public func hasFile(of segment: SealedSegment, at member: NodeID) -> Bool {
-        (try? fileSystem.openFile(path(of: segment, at: member))) != nil
-    }
-
     /// Returns what the directory has of some segments of a member, by their numbers: the extract, or else the segment
     /// itself. Only the names and the sizes of the files are checked.
     func storedForms(of segments: [SealedSegment], at member: NodeID) -> [UInt32: SealedSegment] {

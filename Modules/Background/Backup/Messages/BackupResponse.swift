@@ -18,6 +18,8 @@ public enum BackupResponse: Equatable, Sendable {
     case overLimit([Int])
     /// The copies were not merged, because the member may have reaped tombstones for them since they were read.
     case tooOld
+    /// The copies were not merged, because the member does not own all their keys: it has another ring than the sender.
+    case notOwner
     /// The member has too many requests in progress. Nothing was done.
     case busy
     /// The request failed. The reason is a sentence in which the member is "it".
@@ -27,6 +29,7 @@ public enum BackupResponse: Equatable, Sendable {
     package var problem: String {
         switch self {
         case .failed(let reason): reason
+        case .notOwner: Self.notOwnerReason
         case .busy: "it serves too many other backups or restores"
         default: "its answer does not fit the request"
         }
@@ -34,6 +37,8 @@ public enum BackupResponse: Equatable, Sendable {
 }
 
 extension BackupResponse {
+    /// ``notOwner`` has no tag. It travels as `failed` with this reason, which is thus a part of the format.
+    private static let notOwnerReason: String = "it does not own all keys that it was sent"
     private static let reasonByteLimit = 16 << 10
     private static let registersTag = ExtensionTag(rawValue: 1)
     private static let groupsTag: ExtensionTag = ExtensionTag(rawValue: 2)
@@ -68,9 +73,9 @@ extension BackupResponse {
             buffer.writeList(indices) { $1.writeVarint(UInt64(clamping: $0)) }
         case .tooOld: buffer.writeInteger(Tag.tooOld.rawValue)
         case .busy: buffer.writeInteger(Tag.busy.rawValue)
-        case .failed(let reason):
+        case .failed, .notOwner:
             buffer.writeInteger(Tag.failed.rawValue)
-            buffer.writePrefixed(reason)
+            buffer.writePrefixed(problem)
         }
     }
 
@@ -94,7 +99,9 @@ extension BackupResponse {
             self = .overLimit(indices)
         case .tooOld: self = .tooOld
         case .busy: self = .busy
-        case .failed: self = .failed(try buffer.decodePrefixedString(limit: Self.reasonByteLimit, "reason"))
+        case .failed:
+            let reason: String = try buffer.decodePrefixedString(limit: Self.reasonByteLimit, "reason")
+            self = reason == Self.notOwnerReason ? .notOwner : .failed(reason)
         case nil: throw .invalid("backup response")
         }
         try buffer.decodeExtensions("backup response") { (tag, _) throws(DecodingFailure) in

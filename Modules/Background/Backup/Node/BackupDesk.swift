@@ -155,7 +155,7 @@ package struct BackupDesk: Sendable {
             merge.entries, heldKeys: merge.heldKeys, readUnder: merge.generation, at: merge.member, in: ring)
         switch admission {
         case .merge(let entries): return .store(.merge(entries), then: merge.response)
-        case .reject(.failed(RestoreReply.notOwnerReason)) where ring.balancesTables && !merge.balancesTables:
+        case .reject(.notOwner) where ring.balancesTables && !merge.balancesTables:
             return .respond(.failed("the cluster balances its tables, so this needs toystore 0.7 or later"))
         case .reject(let response): return .respond(response)
         }

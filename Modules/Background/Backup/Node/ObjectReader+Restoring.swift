@@ -35,7 +35,7 @@ extension ObjectReader {
                 let replicas = ring.replicas(of: ring.partition(of: ring.tokenSpace.token(of: entry.key)))
                 return replicas.isOwner(index) || replicas.isHolder(index) && heldKeys.contains(entry.key)
             })
-        else { return .reject(.failed(RestoreReply.notOwnerReason)) }
+        else { return .reject(.notOwner) }
         // Without their registers: the votes in a backup are not those of these replicas.
         return .merge(entries.map { TransferEntry(key: $0.key, object: $0.object.visible, generation: stamp) })
     }

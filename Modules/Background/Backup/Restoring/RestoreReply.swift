@@ -13,10 +13,6 @@ enum RestoreReply: Equatable, Sendable {
     /// It is busy or has failed. The reason is a sentence in which the member is "it".
     case failed(String)
 
-    /// The reason of the failure that stands for ``notOwner``, which has no tag on the wire. Released programs compare
-    /// this text, so it must stay as it is.
-    static let notOwnerReason = "it does not own all keys that it was sent"
-
     /// Returns `nil` if the response does not belong to a restore.
     init?(_ response: BackupResponse) {
         switch response {
@@ -24,7 +20,7 @@ enum RestoreReply: Equatable, Sendable {
         case .overLimit(let indices): self = .stored(except: indices)
         case .contexts(let contexts): self = .contexts(contexts)
         case .tooOld: self = .tooOld
-        case .failed(Self.notOwnerReason): self = .notOwner
+        case .notOwner: self = .notOwner
         case .failed, .busy: self = .failed(response.problem)
         case .cluster, .snapshot, .bytes: return nil
         }
@@ -33,7 +29,7 @@ enum RestoreReply: Equatable, Sendable {
     /// Why the member has not served the request, or `nil` if it has.
     var problem: String? {
         switch self {
-        case .notOwner: Self.notOwnerReason
+        case .notOwner: BackupResponse.notOwner.problem
         case .failed(let reason): reason
         case .stored, .contexts, .tooOld: nil
         }

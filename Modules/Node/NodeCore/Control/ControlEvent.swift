@@ -71,8 +71,8 @@ public enum ControlEvent: Sendable {
     case viewAdopted(RingEpoch)
     /// An event for the transfer machines, such as the contents of the store at the start, a stored hint, or damage.
     case transfer(TransferEvent)
-    /// A shard has answered requests, so background work has to pause. The latencies do not count.
-    case measured(RequestLatencies)
+    /// A shard has answered requests, so background work has to pause.
+    case requestsServed
     /// A backup asks for this number of further bytes, which ends a step of background work.
     case backupRead(byteCount: Int)
     /// A node has sent a request about whole partitions.

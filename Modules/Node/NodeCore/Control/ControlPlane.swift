@@ -172,7 +172,7 @@ public final class ControlPlane: StateMachine {
             background.notify(.failed(ticket), kind, at: now, into: &effects)
         case .stored(.transfer(let kind, let ticket), let answer):
             background.storeAnswered(answer, kind, ticket, at: now, into: &effects)
-        case .measured:
+        case .requestsServed:
             background.pacing.cycle.noteRequests(at: now)
         case .backupRead:
             background.endStep(at: now, into: &effects)

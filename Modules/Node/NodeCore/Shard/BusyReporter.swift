@@ -1,4 +1,3 @@
-import ReplicaHandoff
 import StateMachines
 
 /// Tells the ``DutyCycle`` that a shard has requests, once in every half second with at least four.
@@ -15,6 +14,6 @@ struct BusyReporter {
     mutating func countRequest(at now: Instant, into effects: inout Effects<RequestEffect>) {
         if windowEndsAt <= now { (count, windowEndsAt) = (0, now.advanced(by: Self.window)) }
         count += 1
-        if count == Self.minimumCount { effects.emit(.paceTransfers(RequestLatencies())) }
+        if count == Self.minimumCount { effects.emit(.paceTransfers) }
     }
 }

@@ -31,7 +31,7 @@ package enum RequestEffect: Sendable {
     case store(CallID, StoreOperation)
     case exchangeNeeded(with: NodeID)
     case transferNeeded(TransferCause)
-    case paceTransfers(RequestLatencies)
+    case paceTransfers
     case followUp(for: Caller?)
     case observe(ShardObservation)
     indirect case atomic(AtomicEffect)

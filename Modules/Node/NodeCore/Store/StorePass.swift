@@ -83,16 +83,9 @@ public struct StorePass {
     /// Prepares the next batch, and reports the results to the shards. Returns `false` if there is no further batch.
     ///
     /// - Parameters:
-    ///   - wall: The cluster's time, in milliseconds since 1970.
+    ///   - time: The cluster's time, which may be wrong.
     ///   - clock: Returns the node's time. Writes that should have been prepared earlier are rejected. A batch can take
     ///     long, because the store may have to read earlier values, so each write is checked.
-    public mutating func prepare(
-        on store: ObjectStore, _ identity: IdentityFile, wall: UInt64, clock: () -> Instant, limits: Limits = Limits()
-    ) -> Bool {
-        prepare(on: store, identity, time: CommonTime(wall), clock: clock, limits: limits)
-    }
-
-    /// Prepares the next batch at a time that may be wrong.
     package mutating func prepare(
         on store: ObjectStore, _ identity: IdentityFile, time: CommonTime, clock: () -> Instant,
         limits: Limits = Limits()

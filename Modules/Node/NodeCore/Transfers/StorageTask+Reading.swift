@@ -293,21 +293,11 @@ extension ArraySlice<OfferRequest.Entry> {
 }
 
 extension StoreInventory {
-    /// Returns the inventory of a store when its node starts. O(partitions + hints).
-    public static func of(_ store: ObjectStore, _ configuration: RingConfiguration) throws(StorageFailure)
-        -> StoreInventory
-    {
-        of(store, configuration, hintRecipients: try store.reader.hintRecipients())
-    }
-
-    /// Returns the same, with the hints and marks that cannot be read, if they are for one of the members.
+    /// Returns the inventory of a store when its node starts, in O(partitions + hints). It has the hints and marks that
+    /// cannot be read, if they are for one of the members.
     package static func of(_ store: ObjectStore, in home: NodeHome) throws(StorageFailure) -> StoreInventory {
-        of(store, home.ring, hintRecipients: try store.recoverHints(members: home.membership.records.map(\.id)))
-    }
-
-    private static func of(_ store: ObjectStore, _ configuration: RingConfiguration, hintRecipients: [NodeID])
-        -> StoreInventory
-    {
+        let hintRecipients: [NodeID] = try store.recoverHints(members: home.membership.records.map(\.id))
+        let configuration: RingConfiguration = home.ring
         var partitions = PartitionSet.none(of: configuration.partitions)
         for index in 0..<UInt32(configuration.partitions) {
             let partition = PartitionID(index: index)

@@ -73,8 +73,8 @@ extension SingleThreadedNode {
             storage.submit(operation, call, ofShard: index, into: &inbox)
         case .exchangeNeeded(let node):
             inbox.emit(.control(.exchangeNeeded(with: node)))
-        case .paceTransfers(let latencies):
-            inbox.emit(.control(.measured(latencies)))
+        case .paceTransfers:
+            inbox.emit(.control(.requestsServed))
         case .followUp:
             break
         case .transferNeeded(let cause):

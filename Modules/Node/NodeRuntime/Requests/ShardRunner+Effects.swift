@@ -43,8 +43,8 @@ extension ShardRunner {
             operations.append(StoreQueue.Operation(call: call, operation: operation))
         case .exchangeNeeded(let node):
             control(.exchangeNeeded(with: node))
-        case .paceTransfers(let latencies):
-            control(.measured(latencies))
+        case .paceTransfers:
+            control(.requestsServed)
         case .transferNeeded(let cause):
             transferCauses.append(cause)
         case .followUp:

@@ -1,5 +1,0 @@
-public import StateMachines
-
-/// The earlier name of `Endpoint`.
-@available(*, deprecated, renamed: "Endpoint")
-public typealias RPCEndpoint = Endpoint
