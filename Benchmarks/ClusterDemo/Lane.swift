@@ -70,9 +70,9 @@ final class Lane: RPCConnectionDelegate {
         guard let operation = operations.removeValue(forKey: frame.requestID) else { return }
         var payload = frame.payload
         do throws(DecodingFailure) {
-            let response: Response =
+            let response: KeyResponse =
                 frame.flags.contains(.failure)
-                ? .failed(try RequestFailure(decoding: &payload)) : try Response(decoding: &payload)
+                ? .failed(try RequestFailure(decoding: &payload)) : try KeyResponse(decoding: &payload)
             pass.handle(response, to: operation, in: queue)
         } catch {
             pass.repeatLater(operation, in: queue, "the response cannot be decoded: \(error)")

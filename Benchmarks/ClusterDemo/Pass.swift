@@ -103,7 +103,7 @@ final class Pass {
     }
 
     /// Returns the request for an operation.
-    func request(for operation: Operation) -> Request {
+    func request(for operation: Operation) -> KeyRequest {
         switch operation {
         case .write(let record):
             .put(PutRequest(key: records.key(of: record), content: content(of: record), options: options))
@@ -113,7 +113,7 @@ final class Pass {
     }
 
     /// Handles the response to an operation.
-    func handle(_ response: Response, to operation: Operation, in queue: Int) {
+    func handle(_ response: KeyResponse, to operation: Operation, in queue: Int) {
         switch (operation, response) {
         case (.write(let record), .written):
             tally.written += 1
@@ -125,7 +125,7 @@ final class Pass {
             tally.addWrong("\"\(records.text(of: record))\" was acknowledged, and is absent")
         case (_, .failed(let failure)):
             repeatLater(operation, in: queue, failure.description)
-        case (.write, .found), (.write, .absent), (.read, .written):
+        case (.write, .found), (.write, .absent), (.read, .written), (_, .returned):
             repeatLater(operation, in: queue, "the response was of the wrong kind")
         }
     }

@@ -28,7 +28,7 @@ struct TimeArgument: Equatable, CustomStringConvertible {
 extension OperationMix: ExpressibleByArgument {}
 extension OperationMix.Workload: ExpressibleByArgument {}
 extension LoadPlan.Write: ExpressibleByArgument {}
-extension QuorumLevel: ExpressibleByArgument {}
+extension QuorumSize: ExpressibleByArgument {}
 extension ServerConfiguration.Engine: ExpressibleByArgument {}
 extension Durability: ExpressibleByArgument {}
 // `HOST:PORT`, or a host whose port is 7400; an IPv6 address with a port stands in brackets.

@@ -76,7 +76,7 @@ struct LoadCommand: AsyncParsableCommand {
         plan.prefix = load.prefix ?? "toyb" + String(Int.random(in: 36 * 36 * 36..<36 * 36 * 36 * 36), radix: 36)
         plan.writingLimit = load.keys == nil ? .seconds(15) : nil
         plan.valueByteCount = load.valueSize
-        plan.options = Coordinator.RequestOptions(readLevel: load.r, writeLevel: load.w)
+        plan.options = Coordinator.RequestOptions(read: load.r, write: load.w)
         plan.options.sloppy = !load.strict
         plan.warmup = load.warmup.duration
         plan.duration = load.duration.duration
@@ -230,9 +230,9 @@ struct LoadOptions: ParsableArguments {
         help: ArgumentHelp(
             "Replicas that must answer a get: a number, quorum, local, all or one. (default: the node's)",
             valueName: "r"))
-    var r: QuorumLevel?
+    var r: QuorumSize?
     @Option(help: ArgumentHelp("Replicas that must acknowledge a put. (default: the node's)", valueName: "w")) var w:
-        QuorumLevel?
+        QuorumSize?
     @Option(help: "Event loops of the load generator.") var threads = 1
     @Option(help: "Seed for the random choice of keys and operations.") var seed: UInt64 = 1
     @Flag(help: "Do not write every key once before measuring gets.") var noPreload = false

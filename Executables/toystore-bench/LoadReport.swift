@@ -168,7 +168,7 @@ struct LoadReport: Codable {
             case .open(let rate, _):
                 "open loop, \(NumberText.grouped(rate)) requests/s on \(plan.connectionCount) connections"
             }
-        let quorums = [plan.options.readLevel.map { "R \($0)" }, plan.options.writeLevel.map { "W \($0)" }].compactMap {
+        let quorums = [plan.options.read.map { "R \($0)" }, plan.options.write.map { "W \($0)" }].compactMap {
             $0
         }
         return

@@ -9,10 +9,10 @@ struct QuorumPromise {
     let hasLocalDefaults: Bool
 
     var holds: Bool {
-        let levels: [QuorumLevel] = [options.readLevel, options.writeLevel].map {
-            $0 ?? (hasLocalDefaults ? .local : .size(.quorum))
+        let levels: [QuorumSize] = [options.read, options.write].map {
+            $0 ?? (hasLocalDefaults ? .local : .quorum)
         }
-        guard !levels.contains(.local), levels.reduce(0, { $0 + $1.size.resolved(owners: replicas) }) > replicas
+        guard !levels.contains(.local), levels.reduce(0, { $0 + $1.resolved(owners: replicas) }) > replicas
         else { return false }
         // A client cannot tell whether fallback nodes have counted for its request.
         return !options.sloppy || members <= replicas

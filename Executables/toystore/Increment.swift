@@ -52,12 +52,12 @@ struct Increment: Verb {
             effect: " The amount is added.")
     }
 
-    /// A node finds an increment invalid because of the key's value, unless a member cannot run it.
+    /// A node finds an increment invalid only because of the key's value.
     private static func verdict(on failure: ClientFailure) -> ClientFailure.Verdict {
-        guard case .failed(.invalid) = failure, failure.atomicVerdict.status == .usage else {
-            return failure.atomicVerdict
+        switch failure {
+        case .failed(.invalid), .failed(.valueIsStructured): (.no, "toystore get --all shows what the key has.")
+        default: failure.atomicVerdict
         }
-        return (.no, "toystore get --all shows what the key has.")
     }
 
     private func parsedAmount() throws(CommandFailure) -> Int64 {

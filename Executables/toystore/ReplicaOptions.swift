@@ -10,7 +10,7 @@ struct ReadOptions: ParsableArguments {
     @Option(
         name: .customLong("r"), help: ArgumentHelp("Replicas that must answer, or local.", valueName: "replicas"),
         transform: Parse.level)
-    var read: QuorumLevel?
+    var read: QuorumSize?
 
     @Option(
         name: .customLong("pr"), help: ArgumentHelp("How many of them must be owners.", valueName: "replicas"),
@@ -22,7 +22,7 @@ struct ReadOptions: ParsableArguments {
 
     var options: RequestOptions {
         var options: RequestOptions = RequestOptions(primaryRead: primaryRead, sloppy: !strict)
-        options.readLevel = read
+        options.read = read
         return options
     }
 }
@@ -32,7 +32,7 @@ struct WriteOptions: ParsableArguments {
     @Option(
         name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge, or local.", valueName: "replicas"),
         transform: Parse.level)
-    var write: QuorumLevel?
+    var write: QuorumSize?
 
     @Option(
         name: .customLong("pw"), help: ArgumentHelp("How many of them must be owners.", valueName: "replicas"),
@@ -57,7 +57,7 @@ struct WriteOptions: ParsableArguments {
     var options: RequestOptions {
         var options: RequestOptions = RequestOptions(
             primaryWrite: primaryWrite, durableWrite: durableWrite, sloppy: !strict)
-        options.writeLevel = write
+        options.write = write
         return options
     }
 

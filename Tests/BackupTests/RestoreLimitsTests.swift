@@ -152,7 +152,8 @@ import Testing
         let entries = ["a", "b", "c", "d"].map { entry($0) }
         var batch = RestoreBatch(entries)
         let outcome = batch.advance(
-            with: [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing())
+            with: [.overLimit([0, 0, 1, 3, 9]), .overLimit([1, 3]), .overLimit([3])], in: cluster.description.makeRing()
+        )
         #expect(outcome == .advanced && batch.isDone && batch.tally.merged == 2)
         #expect(batch.tally.belowQuorum.map(\.text) == ["b"] && batch.tally.tooLarge.map(\.text) == ["b", "d"])
         #expect(batch.tally.incomplete == Set(cluster.members.prefix(2).map(\.id)))

@@ -191,7 +191,9 @@ import VirtualDisk
         let (member, entries) = (cluster.members[0], [TransferEntry(key: ByteBuffer(string: "key"), object: Object())])
         try member.apply([.reaping(.enter(ReapGeneration(1)))])
         let ring = cluster.description.makeRing()
-        #expect(member.store.reader.admit(entries, heldKeys: [], readUnder: .first, at: member.id, in: ring) == .merge(entries))
+        #expect(
+            member.store.reader.admit(entries, heldKeys: [], readUnder: .first, at: member.id, in: ring)
+                == .merge(entries))
     }
 
     @Test func `a value that the cluster has replaced is not quarantined with its unknown sibling`() throws {

@@ -156,7 +156,8 @@ struct TestCluster {
     }
 
     /// Restores entries while some members are down. Returns `nil` if a step lacks a majority.
-    func restore(_ entries: [TransferEntry], _ course: RestoreCourse, down: Set<Int> = []) throws -> RestoreBatch.Tally? {
+    func restore(_ entries: [TransferEntry], _ course: RestoreCourse, down: Set<Int> = []) throws -> RestoreBatch.Tally?
+    {
         let ring = description.makeRing()
         var batch = RestoreBatch(entries, on: course, quarantineMember: members[0].id)
         while !batch.isDone {
@@ -175,7 +176,10 @@ struct TestCluster {
 }
 
 extension RestoreBatch {
-    init(_ entries: [TransferEntry], on course: RestoreCourse = .mergeRegardlessOfReaping, quarantineMember: NodeID = .zero) {
+    init(
+        _ entries: [TransferEntry], on course: RestoreCourse = .mergeRegardlessOfReaping,
+        quarantineMember: NodeID = .zero
+    ) {
         self.init(entries, on: course, quarantineMember: quarantineMember, time: 1, entryBytes: 15 << 20)
     }
 

@@ -45,7 +45,7 @@ import WireFormat
         var expired = Object()
         write(value("gone"), at: 10, expiry: 99, by: actor, to: &expired)
         for (response, context) in [
-            (Response.absent, CausalContext()), (.found(deleted), deleted.context),
+            (KeyResponse.absent, CausalContext()), (.found(deleted), deleted.context),
             (.found(expired.ended(at: 99)), expired.context),
         ] {
             let node = try await FakeNode.start(response)
@@ -115,7 +115,7 @@ import WireFormat
             }
         }
         let sent = node.requests.map { request -> AtomicOperation? in
-            if case .atomic(let command) = KeyRequest(request) { command.operation } else { nil }
+            if case .atomic(let command) = request { command.operation } else { nil }
         }
         let put = AtomicOperation(.set(key, contentType: "", .after(milliseconds: 1000)), if: .absent, siblings: .all)
         #expect(sent == [put, AtomicOperation(.delete, if: .present, siblings: .all)])
@@ -195,6 +195,9 @@ import WireFormat
                 await failure { () async throws(ClientFailure) in _ = try await client.locate(long) },
                 await failure { () async throws(ClientFailure) in
                     _ = try await client.get(key, options: RequestOptions(read: .count(17)))
+                },
+                await failure { () async throws(ClientFailure) in
+                    _ = try await client.get(key, options: RequestOptions(read: .local, primaryRead: .local))
                 },
                 await failure { () async throws(ClientFailure) in
                     _ = try await client.put(key, for: key, contentType: String(repeating: "x", count: 256))

@@ -18,17 +18,17 @@ import WireFormat
         private let hangs = Atomic(false)
 
         func answer(
-            _ kind: FrameKind, _ payload: ByteBuffer, at index: Int, fault: (Request) -> FakeNode.Answer?
+            _ kind: FrameKind, _ payload: ByteBuffer, at index: Int, fault: (KeyRequest) -> FakeNode.Answer?
         ) -> FakeNode.Answer {
             var payload = payload
             let (table, first) = state.withLock { $0 }
             if index == first, hangs.load(ordering: .relaxed) { return .silence }
-            guard kind == .request, let request = try? Request(decoding: &payload) else { return .bytes(table) }
+            guard kind == .request, let request = try? KeyRequest(decoding: &payload) else { return .bytes(table) }
             if index == first, let answer = fault(request) {
                 if case (.put, .silence) = (request, answer) { hangs.store(true, ordering: .relaxed) }
                 return answer
             }
-            guard case .put = request else { return .response(.absent) }
+            if case .get = request { return .response(.absent) }
             return .response(.written(dot: FailoverTests.dot, object: nil))
         }
     }
@@ -37,7 +37,7 @@ import WireFormat
     /// as `fault` says.
     private func withMembers(
         configure: (inout ClientConfiguration) -> Void = { _ in },
-        fault: @escaping @Sendable (Request) -> FakeNode.Answer?,
+        fault: @escaping @Sendable (KeyRequest) -> FakeNode.Answer?,
         _ body: (ToystoreClient, [FakeNode]) async throws -> Void
     ) async throws {
         let cluster = Cluster()
@@ -64,7 +64,7 @@ import WireFormat
         for node in nodes { await node.stop() }
     }
 
-    private static func endsPuts(_ request: Request) -> FakeNode.Answer? {
+    private static func endsPuts(_ request: KeyRequest) -> FakeNode.Answer? {
         if case .put = request { .end } else { nil }
     }
 
@@ -132,7 +132,7 @@ import WireFormat
         func configure(_ configuration: inout ClientConfiguration) {
             (configuration.readsBeforePlainWrites, configuration.writeRetries) = (true, .afterSilence)
         }
-        try await withMembers(configure: configure, fault: { if case .put = $0 { fault } else { nil } }) {
+        try await withMembers(configure: configure, fault: { if case .atomic = $0 { fault } else { nil } }) {
             client, nodes in
             var steps = 0
             let failure = await #expect(throws: AtomicFailure.self) {
@@ -142,7 +142,7 @@ import WireFormat
                 }
             }
             #expect(failure?.outcome == .unknown && steps == 1)
-            #expect(nodes.flatMap(\.requests).count { if case .put = $0 { true } else { false } } == 1)
+            #expect(nodes.flatMap(\.requests).count { if case .atomic = $0 { true } else { false } } == 1)
         }
     }
 
@@ -169,7 +169,7 @@ import WireFormat
     @Test func `an atomic update that always meets another write ends`() async throws {
         let node = try await FakeNode.start { _, payload in
             var payload = payload
-            guard case .put = try? Request(decoding: &payload) else { return .response(.absent) }
+            guard case .atomic = try? KeyRequest(decoding: &payload) else { return .response(.absent) }
             return .response(.failed(.preconditionFailed))
         }
         try await withClient(of: node.endpoint) { client in

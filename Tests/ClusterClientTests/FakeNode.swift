@@ -19,7 +19,7 @@ let key = ByteBuffer(string: "key")
 final class FakeNode: Sendable {
     /// What happens to a request.
     enum Answer: Sendable {
-        case response(Response)
+        case response(KeyResponse)
         /// A reply with the failure flag.
         case failure(RequestFailure)
         case bytes(ByteBuffer)
@@ -72,15 +72,15 @@ final class FakeNode: Sendable {
         return FakeNode(listener: listener, shared: shared)
     }
 
-    static func start(port: Int = 0, cluster: String = "toys", _ response: Response) async throws -> FakeNode {
+    static func start(port: Int = 0, cluster: String = "toys", _ response: KeyResponse) async throws -> FakeNode {
         try await start(port: port, cluster: cluster) { _, _ in .response(response) }
     }
 
     /// The received requests, in order.
-    var requests: [Request] {
+    var requests: [KeyRequest] {
         shared.state.withLock { $0.asked }.compactMap { asked in
             var payload = asked.payload
-            return asked.kind == .request ? try? Request(decoding: &payload) : nil
+            return asked.kind == .request ? try? KeyRequest(decoding: &payload) : nil
         }
     }
 

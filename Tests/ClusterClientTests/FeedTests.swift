@@ -72,7 +72,7 @@ import WireFormat
 
     @Test func `a feed moves past failing nodes with the same cursor, even without a budget`() async throws {
         let failing = [
-            try await node { _ in Self.answer(.failed(KeyFailure(Self.unavailable))) }, try await node { _ in .end },
+            try await node { _ in Self.answer(.failed(Self.unavailable)) }, try await node { _ in .end },
             try await node { _ in .failure(Self.unavailable) }, try await node { _ in .bytes(ByteBuffer()) },
         ]
         let sound = try await node { $0 == 1 ? Self.page(["a"], cursor: 2) : Self.answer(.resync("end")) }
@@ -135,9 +135,9 @@ import WireFormat
     }
 
     @Test func `a denial and an invalid request end a feed`() async throws {
-        let node = try await node { _ in .failure(RequestFailure(.denied("no grant"))) }
+        let node = try await node { _ in .failure(.denied("no grant")) }
         try await withClient(of: node.endpoint) { client in
-            #expect(await drain(client.changes(prefix: "")).end == .failed(.failed(.invalid("denied: no grant"))))
+            #expect(await drain(client.changes(prefix: "")).end == .failed(.failed(.denied("no grant"))))
             let end = await drain(client.changes(prefix: String(repeating: "k", count: 5000))).end
             #expect(end?.description.contains("4096") == true)
         }

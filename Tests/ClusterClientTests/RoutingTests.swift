@@ -8,7 +8,7 @@ import Testing
 import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct RoutingTests {
-    private let written = Response.written(
+    private let written = KeyResponse.written(
         dot: Dot(actor: ActorID(node: NodeID(high: 1, low: 1), epoch: 1), counter: 1), object: nil)
 
     private func put(_ client: ToystoreClient) async -> ClientFailure? {

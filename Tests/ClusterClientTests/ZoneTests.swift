@@ -10,7 +10,7 @@ import WireFormat
     private let table = RoutingTable(ring(of: addresses(8), zones: ["east", "west"], replicas: 6))
     private let east = addresses(8).striding(from: 0)
     private let west = addresses(8).striding(from: 1)
-    private let written = Response.written(
+    private let written = KeyResponse.written(
         dot: Dot(actor: ActorID(node: memberID(0), epoch: 1), counter: 1), object: nil)
 
     private func router(in zone: String?, given: Endpoint) -> Router {
@@ -84,7 +84,9 @@ import WireFormat
     {
         let node = try await FakeNode.start(features: features) { [written] _, payload in
             var payload = payload
-            return if case .put? = try? Request(decoding: &payload) { .response(written) } else { .response(.absent) }
+            return if case .put? = try? KeyRequest(decoding: &payload) { .response(written) } else {
+                .response(.absent)
+            }
         }
         func configure(_ configuration: inout ClientConfiguration) {
             (configuration.readsBeforePlainWrites, configuration.overridesLocalDefaults) = (true, overrides)
@@ -94,12 +96,12 @@ import WireFormat
         }
         await node.stop()
         return node.requests.map {
-            "\($0.options.readLevel?.description ?? "-") \($0.options.writeLevel?.description ?? "-")"
+            "\($0.options.read?.description ?? "-") \($0.options.write?.description ?? "-")"
         }
     }
 
     @Test func `the read before a local write is local`() async throws {
-        #expect(try await options(of: RequestOptions(writeLevel: .local), at: .localQuorums) == ["local -", "- local"])
+        #expect(try await options(of: RequestOptions(write: .local), at: .localQuorums) == ["local -", "- local"])
     }
 
     @Test func `a tool names a majority only in place of a node's local default`() async throws {

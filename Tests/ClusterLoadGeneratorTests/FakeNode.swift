@@ -106,7 +106,7 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
     private let memory: FakeNode.Memory
     private var stallEnd: NIODeadline?
     private var batch = 0
-    private var waiting: [(id: UInt64, response: Response)] = []
+    private var waiting: [(id: UInt64, response: KeyResponse)] = []
 
     init(_ manner: FakeNode.Manner, _ memory: FakeNode.Memory) {
         self.manner = manner
@@ -119,8 +119,8 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
         let number = memory.requests.add(1, ordering: .relaxed).newValue
         if case .listing(let only) = manner, frame.kind == .keys { return list(only, frame.requestID, connection) }
         var payload = frame.payload
-        guard let request = try? Request(decoding: &payload) else { return connection.close() }
-        var response = Response.absent
+        guard let request = try? KeyRequest(decoding: &payload) else { return connection.close() }
+        var response = KeyResponse.absent
         if case .put(let put) = request {
             memory.keys.withLock { $0[String(buffer: put.key), default: 0] += 1 }
             if case .seen = put.seeing { memory.putsWithContext.add(1, ordering: .relaxed) }
@@ -172,7 +172,7 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
         _ = connection.send(kind: .keys, flags: .reply, requestID: id) { QueryAnswer.range(page).encode(into: &$0) }
     }
 
-    private func reply(_ response: Response, _ id: UInt64, _ connection: RPCConnection) {
+    private func reply(_ response: KeyResponse, _ id: UInt64, _ connection: RPCConnection) {
         _ = connection.send(kind: .request, flags: .reply, requestID: id) {
             response.encode(into: &$0, isExtended: true)
         }

@@ -6,9 +6,9 @@ import Testing
 @testable import Consensus
 
 @Suite struct BatchRunTests {
-    private static let full = KeyFailure.storage("full", outcome: .notApplied)
+    private static let full = RequestFailure.storage("full", outcome: .notApplied)
     /// Writes the program as the value, and returns it.
-    private static let interpreter: ProgramInterpreter = { (program, state) throws(KeyFailure) in
+    private static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
         state.value = .init(program)
         return program
     }
@@ -28,7 +28,7 @@ import Testing
     /// Each program takes `step` nanoseconds.
     private func run(
         _ operations: [AtomicOperation], on object: Object = Object(), at time: CommonTime = CommonTime(100_000),
-        refusal: KeyFailure? = nil, step: Int64 = 0, latest: Int64 = .max
+        refusal: RequestFailure? = nil, step: Int64 = 0, latest: Int64 = .max
     ) -> BatchRun.Result {
         var now = -step
         let basis = BatchRun.Basis(object, actor: actor(1), limits: SiblingLimits())

@@ -19,7 +19,7 @@ import Testing
     @Test func `integers reach both ends of 64 bits, and not further`() throws {
         let least = ByteBuffer(string: "\(Int64.min)")
         #expect(try NumberText.sum(of: nil, .min) == .min && NumberText.sum(of: least, .max) == -1)
-        #expect(throws: KeyFailure.invalid("increment or decrement would overflow")) {
+        #expect(throws: RequestFailure.invalid("increment or decrement would overflow")) {
             try NumberText.sum(of: least, -1)
         }
     }

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct ProgramEvaluationTests {
     /// Does what the program names. The output has the value that it has found.
-    private static let interpreter: ProgramInterpreter = { (program, state) throws(KeyFailure) in
+    private static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
         let found = state.value.map { "\(String(buffer: $0.bytes)):\($0.contentType):\($0.expiry)" } ?? "nothing"
         let output = ByteBuffer(string: found)
         switch String(buffer: program) {

@@ -78,8 +78,8 @@ extension FuzzTarget {
     }
 
     /// Checks that another node can decode a request that this one has accepted.
-    private static func checkForwarding(of request: Request) {
-        require((try? Request.decoded(encoded(request.encode))) != nil, "\(request) cannot be forwarded")
+    private static func checkForwarding(of request: KeyRequest) {
+        require((try? KeyRequest.decoded(encoded(request.encode))) != nil, "\(request) cannot be forwarded")
     }
 
     /// The JSON of batches, and of membership changes.

@@ -42,7 +42,7 @@ extension FuzzTarget {
             KeyQuery.range(RangeRequest(prefix: key, start: key, end: key, after: next)),
             .changes(ChangesRequest(prefix: key, cursor: cursor, wait: .seconds(30))),
         ])
-        let failures: [QueryAnswer] = MessageGenerator.samples(8) { .failed(KeyFailure($0.failure())) }
+        let failures: [QueryAnswer] = MessageGenerator.samples(8) { .failed($0.failure()) }
         return FuzzTarget(oneOf: [
             FuzzTarget(seeds: queries.seeds) { input in
                 queries.run(input)

@@ -134,7 +134,7 @@ extension FuzzTarget {
 private final class SilentNode: NodeService {
     let valueByteLimit: Int = 4096
 
-    func serve(_: Request, via _: ClientInterface, completion _: @escaping @Sendable (Response) -> Void) {}
+    func perform(_: KeyRequest, via _: RequestInterface, completion _: @escaping @Sendable (KeyResponse) -> Void) {}
     func list(_: ListRequest, completion _: @escaping @Sendable (ListResponse) -> Void) {}
     func clusterStatus(completion _: @escaping @Sendable (ClusterStatus) -> Void) {}
     func ringStatus(completion _: @escaping @Sendable (RingStatus) -> Void) {}

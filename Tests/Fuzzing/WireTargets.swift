@@ -67,7 +67,7 @@ extension FuzzTarget {
             AtomicOperation(.increment(-1), if: .unchanged(since: CausalContext())), AtomicOperation(.program(key)),
         ]
         let requests: [KeyRequest] =
-            MessageGenerator.samples { KeyRequest($0.request()) }
+            MessageGenerator.samples { $0.request() }
             + operations.map { .atomic(AtomicCommand($0, on: key)) }
         let trace: TraceCarrier? = TraceCarrier(traceParent: traceParent, traceState: "a=b")
         let traced: ByteBuffer = encoded { buffer in

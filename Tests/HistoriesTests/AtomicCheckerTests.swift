@@ -7,12 +7,12 @@ import Testing
 
 @Suite struct AtomicCheckerTests {
     private static let second: Int64 = 1_000_000_000
-    private static let unknown = Response.failed(.timeout(required: 2, available: 1, outcome: .unknown))
-    private static let notApplied = Response.failed(.busy(retryAfterMilliseconds: 1))
+    private static let unknown = KeyResponse.failed(.timeout(required: 2, available: 1, outcome: .unknown))
+    private static let notApplied = KeyResponse.failed(.busy(retryAfterMilliseconds: 1))
     private static let read = AtomicCall.Kind.strictRead(.quorum)
     private static let increment = AtomicCall.Kind.atomic(AtomicOperation(.increment(1)))
 
-    private typealias Call = (kind: AtomicCall.Kind, seconds: ClosedRange<Int64>, response: Response)
+    private typealias Call = (kind: AtomicCall.Kind, seconds: ClosedRange<Int64>, response: KeyResponse)
 
     private static func set(_ text: String, if condition: AtomicOperation.Condition = .always, for seconds: UInt64 = 0)
         -> AtomicCall.Kind
@@ -21,12 +21,12 @@ import Testing
         return .atomic(AtomicOperation(.set(ByteBuffer(string: text), contentType: "", expiry), if: condition))
     }
 
-    private static func written(_ number: UInt64, _ text: String? = nil) -> Response {
-        let sibling = Sibling(number, text.map { ByteBuffer(string: $0) })
-        return .written(dot: sibling.dot, object: text == nil ? nil : Object(sibling))
+    private static func written(_ number: UInt64, _ text: String? = nil) -> KeyResponse {
+        let dot = Sibling(number, nil).dot
+        return text.map { .returned(ByteBuffer(string: $0), dot: dot) } ?? .written(dot: dot, object: nil)
     }
 
-    private static func found(_ number: UInt64, _ text: String) -> Response {
+    private static func found(_ number: UInt64, _ text: String) -> KeyResponse {
         .found(Object(Sibling(number, ByteBuffer(string: text))))
     }
 
@@ -113,7 +113,7 @@ import Testing
 
     @Test func `a read that is strict for registers may miss a vote only under faults, and never shows an old one`() {
         let writes: [Call] = [(Self.set("a"), 0...1, Self.written(1)), (Self.set("b"), 2...3, Self.written(2))]
-        func rules(_ size: QuorumSize, _ response: Response, in model: AtomicKey.Model = .log) -> [Bool] {
+        func rules(_ size: QuorumSize, _ response: KeyResponse, in model: AtomicKey.Model = .log) -> [Bool] {
             Self.passes(writes + [(.registerRead(size), 4...5, response)], in: model)
         }
         #expect(rules(.one, Self.found(2, "b")) == [true, true])
@@ -143,7 +143,7 @@ import Testing
     }
 
     @Test func `a condition that passes twice is found`() {
-        func rule(second response: Response) -> Invariant? {
+        func rule(second response: KeyResponse) -> Invariant? {
             let (key, cut) = Self.cutKey(
                 (Self.set("a", if: .absent), 10...11, Self.written(1)), (Self.set("b", if: .absent), 20...21, response))
             return key.checkConditions(during: cut)?.invariant
@@ -235,7 +235,7 @@ import Testing
                 let texts = ["a", "b", "c", "ab", "ba"]
                 let text = texts[Int(generator.below(5))]
                 let bytes = ByteBuffer(string: texts[Int(generator.below(3))])
-                let choices: [(AtomicCall.Kind, Response)] = [
+                let choices: [(AtomicCall.Kind, KeyResponse)] = [
                     (Self.read, Self.found(1, text)), (Self.read, .absent),
                     (Self.set(text, for: generator.below(3)), Self.written(1)),
                     (Self.set(text, if: .absent), .failed(.preconditionFailed)),

@@ -13,7 +13,7 @@ final class AtomicCluster: ClusterUnderTest {
     private enum Event {
         case timer(WorkloadTimer)
         case request(KeyRequest, Int)
-        case response(Response, Int)
+        case response(KeyResponse, Int)
     }
 
     private(set) var now: Int64 = 0
@@ -77,20 +77,20 @@ final class AtomicCluster: ClusterUnderTest {
         schedule(.response(response, number), after: delay())
     }
 
-    private func perform(_ request: KeyRequest) -> Response {
+    private func perform(_ request: KeyRequest) -> KeyResponse {
         let wall = UInt64(now / 1_000_000) + 1
         var last = writes[request.key]?.last
         if case .get = request, makes(.readsOldValue) { last = writes[request.key]?.dropLast().last }
         let old = last.flatMap { $0.isLive(at: mistake == .neverExpires ? 1 : wall) ? $0 : nil }
-        let found = old.map { Response.found(Object($0)) } ?? .absent
+        let found = old.map { KeyResponse.found(Object($0)) } ?? .absent
         if case .get = request { return found }
         let atomic: AtomicOperation? = if case .atomic(let command) = request { command.operation } else { nil }
-        func write(_ bytes: ByteBuffer?, until expiry: UInt64 = 0, returning value: ByteBuffer? = nil) -> Response {
+        func write(_ bytes: ByteBuffer?, until expiry: UInt64 = 0, returning value: ByteBuffer? = nil) -> KeyResponse {
             counter += 1
             let sibling = Sibling(counter, bytes, expiry: expiry)
             writes[request.key, default: []].append(sibling)
             let returned = atomic?.returned == .oldValue ? old?.bytes : value
-            return .written(dot: sibling.dot, object: returned.map { Object(Sibling(counter, $0)) })
+            return returned.map { .returned($0, dot: sibling.dot) } ?? .written(dot: sibling.dot, object: nil)
         }
         guard let operation = atomic else {
             guard case .put(let put) = request, case .value(let bytes, _) = put.content else { return write(nil) }
@@ -116,7 +116,9 @@ final class AtomicCluster: ClusterUnderTest {
         case .append(let suffix):
             let bytes = ByteBuffer(string: (text ?? "") + String(buffer: suffix))
             return write(bytes, returning: ByteBuffer(string: "\(bytes.readableBytes)"))
-        default: return operation.returned == .oldValue ? found : .failed(.preconditionFailed)
+        case _ where operation.returned != .oldValue: return .failed(.preconditionFailed)
+        case _ where operation.change == .none: return found
+        default: return old?.bytes.map { .returned($0, dot: nil) } ?? .absent
         }
     }
 }

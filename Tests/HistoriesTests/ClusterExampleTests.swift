@@ -11,7 +11,7 @@ import Testing
 private final class SharedCopyCluster: ClusterUnderTest {
     enum Event {
         case timer(WorkloadTimer)
-        case response(Response, operation: Int)
+        case response(KeyResponse, operation: Int)
     }
 
     private enum Step {
@@ -57,7 +57,7 @@ private final class SharedCopyCluster: ClusterUnderTest {
         return nil
     }
 
-    private func respond(to request: KeyRequest, at node: Int) -> Response {
+    private func respond(to request: KeyRequest, at node: Int) -> KeyResponse {
         switch request {
         case .atomic:
             return .failed(.invalid("not a plain request"))

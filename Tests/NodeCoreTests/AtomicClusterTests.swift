@@ -31,14 +31,14 @@ import WireFormat
     }
 
     private func set(_ value: String, siblings: AtomicOperation.Siblings = .latest, at owner: Int = 0) throws
-        -> Response
+        -> KeyResponse
     {
         let operation = AtomicOperation(.set(ByteBuffer(string: value), contentType: "", .never), siblings: siblings)
         return try cluster.ask(.atomic(AtomicCommand(operation, on: key)), of: owners[owner])
     }
 
     /// Reads as the Redis port does.
-    private func read(at owner: Int = 0) throws -> Response {
+    private func read(at owner: Int = 0) throws -> KeyResponse {
         var get = GetRequest(key: key, options: RequestOptions(read: .one))
         get.isStrictForRegisters = true
         return try cluster.ask(.get(get), of: owners[owner])
@@ -47,7 +47,7 @@ import WireFormat
     private func stored(at owner: Int) throws -> [String] {
         let reader = try #require(cluster.hosts[owners[owner]].node).reader
         let copy = try reader.read(token: cluster.ring.tokenSpace.token(of: key).value, key: key)
-        return copy.flatMap { Response.found($0.visible).values } ?? []
+        return copy.flatMap { KeyResponse.found($0.visible).values } ?? []
     }
 
     @Test func `a strict read that began before its node knew the time neither judges nor buries a lock`() throws {
@@ -188,7 +188,9 @@ import WireFormat
         let view = ClusterView(ring: HashRing(membership, configuration: cluster.ring), own: node.id, unreachable: [])
         let program = AtomicOperation(.program(key))
         #expect(node.view.refusal(of: program) == nil)
-        #expect(view.refusal(of: program)?.code == .lacksAtomicOperations)
+        let isUnsupported =
+            if case .unsupported(.atomicOperations, _) = view.refusal(of: program) { true } else { false }
+        #expect(isUnsupported)
         #expect(view.refusal(of: AtomicOperation(.delete)) == nil)
     }
 

@@ -1,3 +1,4 @@
+import Coordinator
 import NodeCore
 import Ring
 import StateMachines

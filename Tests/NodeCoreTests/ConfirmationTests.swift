@@ -60,9 +60,7 @@ import Testing
         var replies: [KeyResponse] = []
 
         init() throws {
-            var configuration = ShardConfiguration()
-            configuration.readsByHash = true
-            shard = RequestShard(configuration: configuration, view: try view())
+            shard = RequestShard(configuration: ShardConfiguration(), view: try view())
             read()
             handle(.loaded(own, .success(head)))
             answer(.same)
@@ -81,10 +79,10 @@ import Testing
         func handle(_ event: RequestEvent?) -> [Step: Int] {
             var effects = Effects<RequestEffect>()
             if let event {
-                shard.handle(event, at: now, into: &effects)
+                shard.receive(event, at: now, into: &effects)
             } else {
                 now = shard.nextDeadline ?? now
-                shard.handleAlarms(at: now, into: &effects)
+                shard.expire(at: now, into: &effects)
             }
             var steps: [Step: Int] = [:]
             for effect in effects.takeAll() {

@@ -42,10 +42,10 @@ import Testing
     /// Returns whether a shard only loads this token for a get, and replies with what it finds.
     private func onlyReads(_ token: UInt64, for request: GetRequest, in view: ClusterView) -> Bool {
         var shard = RequestShard(configuration: ShardConfiguration(), view: view)
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         shard.receive(.request(.get(request), from: .client(1)), at: .zero, into: &effects)
         let asked = effects.takeAll()
-        guard asked.count == 1, case .load(let call, token, request.key) = asked[0] else { return false }
+        guard asked.count == 1, case .load(let call, token, request.key, _) = asked[0] else { return false }
         shard.receive(.loaded(call, .success(nil)), at: .zero, into: &effects)
         let replied = effects.takeAll()
         guard replied.count == 1, case .reply(.absent, .client(1)) = replied[0] else { return false }

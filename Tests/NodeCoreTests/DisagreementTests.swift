@@ -29,9 +29,9 @@ import Testing
         return RequestShard(configuration: ShardConfiguration(), view: view)
     }
 
-    private func effects(of request: ReplicaRequest, in membership: Membership? = nil) -> [ShardEffect] {
+    private func effects(of request: PeerRequest, in membership: Membership? = nil) -> [RequestEffect] {
         var shard = shard(membership ?? self.membership)
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         shard.receive(.replicaRequest(request, from: .connection(1, requestID: 7)), at: .zero, into: &effects)
         return effects.takeAll()
     }
@@ -39,10 +39,10 @@ import Testing
     @Test func `a request with a different view of the partition is rejected without an effect`() throws {
         let foreign = PlacementView(epoch: .zero, fingerprint: 4711)
         let put = PutRequest(key: Self.key, content: .tombstone)
-        for request: ReplicaRequest in [
+        for request: PeerRequest in [
             .read(key: Self.key, view: foreign),
             .store(key: Self.key, object: Object(), purpose: .write(foreign)),
-            .coordinate(put, view: foreign, lease: nil),
+            .coordinate(.plain(put), view: foreign, lease: nil),
         ] {
             let effects = effects(of: request)
             guard effects.count == 1, case .answerPeer(.differentView(let epoch), _) = effects[0] else {

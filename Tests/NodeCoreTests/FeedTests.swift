@@ -33,7 +33,7 @@ extension QueryAnswer {
 extension [KeyState] {
     /// Each key with its values, as in `a=1,2`.
     var lines: [String] {
-        map { "\(String(buffer: $0.key))=\(Response.found($0.object).values?.joined(separator: ",") ?? "")" }
+        map { "\(String(buffer: $0.key))=\(KeyResponse.found($0.object).values?.joined(separator: ",") ?? "")" }
     }
 }
 
@@ -220,7 +220,7 @@ extension [KeyState] {
         let created = waitForKey(.hasValue)
         #expect(answer(to: created) == nil)
         try put("k")
-        guard case .key(let response?, _) = answer(to: created), let context = Response(response).context else {
+        guard case .key(let response?, _) = answer(to: created), let context = response.context else {
             throw Violation(.goodput, "no answer")
         }
         let (changed, brief, deleted) = (
@@ -230,7 +230,7 @@ extension [KeyState] {
         guard case .key(nil, _) = answer(to: brief) else { throw Violation(.goodput, "the time does not end") }
         try put("k", "2")
         guard case .key(let next?, _) = answer(to: changed) else { throw Violation(.goodput, "no answer") }
-        #expect(Response(next).values == ["2"] && answer(to: deleted) == nil)
+        #expect(next.values == ["2"] && answer(to: deleted) == nil)
         try cluster.delete("k")
         #expect(answer(to: deleted) != nil)
     }
@@ -265,7 +265,7 @@ extension [KeyState] {
     @Test func `a wait ends if no owner has a write that the client has seen`() throws {
         let waiting = waitForKey(.changed(since: [try contextAhead()]))
         guard case .key(let response?, _) = answer(to: waiting) else { throw Violation(.goodput, "no answer") }
-        #expect(Response(response).values == ["good"])
+        #expect(response.values == ["good"])
     }
 
     @Test func `a wait does not go back while an owner that may have the write is down`() throws {

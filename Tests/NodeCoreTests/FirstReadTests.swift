@@ -20,32 +20,26 @@ import Testing
         return (object, dot)
     }
 
-    private static func writes(_ effects: [ShardEffect]) -> [(call: CallID, write: ClientWrite)] {
+    private static func writes(_ effects: [RequestEffect]) -> [(call: CallID, write: ClientWrite)] {
         effects.compactMap { if case .store(let call, .write(let write)) = $0 { (call, write) } else { nil } }
     }
 
-    private static func sends(_ effects: [ShardEffect]) -> [CallID] {
+    private static func sends(_ effects: [RequestEffect]) -> [CallID] {
         effects.compactMap { if case .send(_, _, let call) = $0 { call } else { nil } }
     }
 
-    private static func loads(_ effects: [ShardEffect]) -> [CallID] {
-        effects.compactMap { if case .load(let call, _, _) = $0 { call } else { nil } }
+    private static func loads(_ effects: [RequestEffect]) -> [CallID] {
+        effects.compactMap { if case .load(let call, _, _, _) = $0 { call } else { nil } }
     }
 
     /// Begins a put of a key whose first owner is the shard's node.
-    private static func put(_ run: inout Run, _ options: RequestOptions = RequestOptions()) throws -> [ShardEffect] {
-        let ring = run.shard.view.ring
-        let key = try #require(
-            (0..<100).map { ByteBuffer(string: "key-\($0)") }.first {
-                ring.ownerIDs(of: ring.partition(of: Token(key: $0))).first == RequestShardTests.ids[0]
-            })
+    private static func put(_ run: inout Run, _ options: RequestOptions = RequestOptions()) throws -> [RequestEffect] {
+        let key = try run.ownKey()
         return run.receive(.request(.put(PutRequest(key: key, content: value, options: options)), from: .client(1)))
     }
 
     private static func run(isInDoubt: Bool) throws -> Run {
         var run = try Run()
-        run.shard = RequestShard(
-            configuration: ShardConfiguration(), view: try Run.view(version: Member.ownSoftwareVersion))
         if isInDoubt {
             _ = run.receive(.lost(RequestShardTests.ids[2]))
             _ = run.receive(.reached(RequestShardTests.ids[2]))
@@ -81,7 +75,7 @@ import Testing
         var run = try Self.run(isInDoubt: false)
         let (call, (object, dot)) = (try #require(Self.writes(try Self.put(&run)).first).call, Self.written())
         let others = Self.sends(run.receive(.prepared(call, .written(object: object, dot: dot))))
-        run.handle(.replicaResponse(others[0], .storedButUnseen))
+        _ = run.receive(.replicaResponse(others[0], .storedButUnseen))
         let next = try Self.put(&run)
         #expect(Self.writes(next).isEmpty && Self.loads(next).count == 1)
     }
@@ -101,13 +95,5 @@ import Testing
         #expect(RequestShardTests.replies(early).isEmpty)
         let late = run.receive(.replicaResponse(try #require(Self.sends(again).first), .stored(durable: true)))
         #expect(RequestShardTests.replies(late).map(\.dot) == [dot])
-    }
-}
-
-extension RequestShardTests.Run {
-    /// Passes a response that the public events do not have.
-    fileprivate mutating func handle(_ event: RequestEvent) {
-        var effects = Effects<RequestEffect>()
-        shard.handle(event, at: now, into: &effects)
     }
 }

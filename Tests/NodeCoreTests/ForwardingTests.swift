@@ -14,7 +14,7 @@ import Testing
     private struct Sender: ~Copyable {
         var shard: RequestShard
         var now = Instant.zero
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         let put: PutRequest
         let coordinator: NodeID
 
@@ -63,15 +63,15 @@ import Testing
                 coordinator: view.ring.ownerIDs(of: view.ring.partition(of: Token(key: key)))[0])
         }
 
-        mutating func receive(_ event: ShardEvent) -> [ShardEffect] {
+        mutating func receive(_ event: RequestEvent) -> [RequestEffect] {
             shard.receive(event, at: now, into: &effects)
             return effects.takeAll()
         }
 
         /// Lets time pass, with all alarms in between.
-        mutating func wait(_ duration: Duration) -> [ShardEffect] {
+        mutating func wait(_ duration: Duration) -> [RequestEffect] {
             let end = now.advanced(by: duration)
-            var all: [ShardEffect] = []
+            var all: [RequestEffect] = []
             while let next = shard.nextDeadline, next <= end {
                 now = max(next, now)
                 shard.expire(at: now, into: &effects)
@@ -81,12 +81,12 @@ import Testing
             return all
         }
 
-        mutating func submit(client: UInt64 = 1) -> [ShardEffect] {
+        mutating func submit(client: UInt64 = 1) -> [RequestEffect] {
             receive(.request(.put(put), from: .client(client)))
         }
 
         /// Answers the question for the coordinator's time.
-        mutating func reportTime(_ effects: [ShardEffect]) throws -> [ShardEffect] {
+        mutating func reportTime(_ effects: [RequestEffect]) throws -> [RequestEffect] {
             guard case .send(.time, let node, let call)? = effects.first else {
                 Issue.record("the coordinator is not asked for its time: \(effects)")
                 return []
@@ -96,7 +96,7 @@ import Testing
         }
     }
 
-    private func response(in effects: [ShardEffect]) -> Response? {
+    private func response(in effects: [RequestEffect]) -> KeyResponse? {
         for case .reply(let response, _) in effects { return response }
         return nil
     }
@@ -131,7 +131,7 @@ import Testing
         }
         #expect(lease.start.bootID == 9 && lease.duration == ShardConfiguration().leaseDuration)
         sender.now = sender.now.advanced(by: .milliseconds(5))
-        let written = Response.failed(.preconditionFailed)
+        let written = KeyResponse.failed(.preconditionFailed)
         let time = NodeTime(bootID: 9, instant: sender.now)
         #expect(response(in: sender.receive(.replicaResponse(call, .coordinated(written, at: time)))) == written)
 
@@ -155,8 +155,8 @@ import Testing
             #expect((sender.receive(.lost(sender.coordinator)) + sender.receive(.reached(sender.coordinator))).isEmpty)
         }
         let other = NodeTime(bootID: 10, instant: sender.now)
-        #expect(sender.receive(.replicaResponse(.farewell, .tooLate(other))).isEmpty)
-        let effects = sender.receive(.replicaResponse(.farewell, .tooLate(NodeTime(bootID: 9, instant: sender.now))))
+        #expect(sender.receive(.replicaResponse(.farewell, .farewell(other))).isEmpty)
+        let effects = sender.receive(.replicaResponse(.farewell, .farewell(NodeTime(bootID: 9, instant: sender.now))))
         #expect(effects.isEmpty == wasLost && response(in: effects) == nil)
         guard case .send(.time, sender.coordinator, _)? = sender.submit(client: 2).first else {
             Issue.record("a write is sent to a node that has stopped")
@@ -212,7 +212,7 @@ import Testing
             #expect(
                 sender.receive(.replicaResponse(call, .time(NodeTime(bootID: node.low, instant: sender.now)))).isEmpty)
         }
-        let written = Response.failed(.preconditionFailed)
+        let written = KeyResponse.failed(.preconditionFailed)
         let time = NodeTime(bootID: node.low, instant: sender.now)
         #expect(response(in: sender.receive(.replicaResponse(sent, .coordinated(written, at: time)))) == written)
     }
@@ -231,7 +231,7 @@ import Testing
     @Test func `a coordinator that is running and slow has until the deadline`() throws {
         var sender = try Sender.make()
         _ = try sender.reportTime(sender.submit())
-        var answered: Response?
+        var answered: KeyResponse?
         while answered == nil {
             let effects = sender.wait(.milliseconds(300))
             answered = response(in: effects)
@@ -333,7 +333,8 @@ import Testing
         let effects = sender.receive(
             .replicaRequest(
                 .coordinate(
-                    sender.put, view: PlacementView(epoch: ring.epoch, fingerprint: replicas.fingerprint), lease: lease),
+                    .plain(sender.put), view: PlacementView(epoch: ring.epoch, fingerprint: replicas.fingerprint),
+                    lease: lease),
                 from: .connection(1, requestID: 2)))
         switch effects.first {
         case .store(let call, .write(let write))?:

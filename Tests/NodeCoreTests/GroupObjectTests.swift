@@ -309,7 +309,7 @@ import WireFormat
         let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.earlierReleases = 1 }
         let host: Int = try #require(cluster.hosts.firstIndex { !$0.isEarlierRelease })
         let refusal: String = try #require(cluster.hosts[host].node?.view.refusalOfGroups)
-        let failure: GroupFailure = GroupFailure(.invalid, KeyFailure.invalid(refusal).description)
+        let failure: GroupFailure = GroupFailure(.invalid, RequestFailure.invalid(refusal).description)
         #expect(try call(.writePage(name(0), bytes(1)), in: cluster, at: host) == .failed(failure, isCertain: true))
     }
 

@@ -32,8 +32,6 @@ import WireFormat
         var replies: [KeyResponse] = []
 
         init(_ size: QuorumSize = .quorum, release: String = Member.ownSoftwareVersion) throws {
-            var configuration = ShardConfiguration()
-            configuration.readsByHash = true
             let members = ids.map { id in
                 var member = Member(
                     id: id, name: "\(id.low)", host: "h", port: 7400, state: .up, holdings: .all(of: 32))
@@ -42,7 +40,7 @@ import WireFormat
             }
             let ring = HashRing(Membership(members), configuration: try #require(RingConfiguration(partitions: 32)))
             shard = RequestShard(
-                configuration: configuration, view: ClusterView(ring: ring, own: ids[0], unreachable: []))
+                configuration: ShardConfiguration(), view: ClusterView(ring: ring, own: ids[0], unreachable: []))
             handle(.request(.get(GetRequest(key: key, options: RequestOptions(read: size))), from: .client(1)))
         }
 
@@ -50,9 +48,9 @@ import WireFormat
         func handle(_ event: RequestEvent?) {
             var effects = Effects<RequestEffect>()
             if let event {
-                shard.handle(event, at: .zero, into: &effects)
+                shard.receive(event, at: .zero, into: &effects)
             } else {
-                shard.handleAlarms(at: shard.nextDeadline ?? .zero, into: &effects)
+                shard.expire(at: shard.nextDeadline ?? .zero, into: &effects)
             }
             for effect in effects.takeAll() {
                 if case .load(let call, _, _, let copy) = effect { (load, known) = (call, known + [copy]) }

@@ -13,7 +13,7 @@ import Testing
     /// A shard on the first of three nodes, which all hold every partition.
     private struct Run: ~Copyable {
         var shard: RequestShard
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         var now = Instant.zero
 
         init(isHedging: Bool = true) throws {
@@ -29,7 +29,7 @@ import Testing
                 view: ClusterView(ring: ring, own: HedgingTests.ids[0], unreachable: []))
         }
 
-        mutating func receive(_ event: ShardEvent) -> Output {
+        mutating func receive(_ event: RequestEvent) -> Output {
             shard.receive(event, at: now, into: &effects)
             return Output(effects.takeAll())
         }
@@ -43,6 +43,13 @@ import Testing
         mutating func get(_ options: RequestOptions = RequestOptions(), key: String = "key") -> Output {
             receive(.request(.get(GetRequest(key: ByteBuffer(string: key), options: options)), from: .client(1)))
         }
+
+        /// Begins a read of a majority, which asks another node once the local store has returned a copy.
+        mutating func read(finding copy: Object?, key: String = "key") throws -> Output {
+            let began = get(key: key)
+            try #require(began.loads.count == 1 && began.sent.isEmpty)
+            return receive(.loaded(began.loads[0], .success(copy)))
+        }
     }
 
     /// The relevant effects of a shard.
@@ -50,14 +57,14 @@ import Testing
         var loads: [CallID] = []
         var sent: [CallID] = []
         var asked: [NodeID] = []
-        var replies: [Response] = []
+        var replies: [KeyResponse] = []
         var hedges = 0
         var repairs = 0
 
-        init(_ effects: [ShardEffect]) {
+        init(_ effects: [RequestEffect]) {
             for effect in effects {
                 switch effect {
-                case .load(let call, _, _): loads.append(call)
+                case .load(let call, _, _, _): loads.append(call)
                 case .send(.read, let node, let call):
                     sent.append(call)
                     asked.append(node)
@@ -74,7 +81,8 @@ import Testing
         var run = try Run()
         var partners: Set<NodeID> = []
         for moment in 0..<16 {
-            let asked = (0..<16).flatMap { run.get(key: "\(moment)-\($0)").asked }
+            var asked: [NodeID] = []
+            for number in 0..<16 { asked += try run.read(finding: nil, key: "\(moment)-\(number)").asked }
             #expect(asked.count == 16 && Set(asked).count == 1)
             partners.formUnion(asked)
             run.now = run.now.advanced(by: .milliseconds(1))
@@ -92,21 +100,18 @@ import Testing
 
     @Test func `a read asks the local store and one other replica, and finishes with these two answers`() throws {
         var run = try Run()
-        let began = run.get()
-        #expect(began.loads.count == 1)
-        #expect(began.sent.count == 1)
-        #expect(run.receive(.loaded(began.loads[0], .success(Self.object))).replies.isEmpty)
-        let end = run.receive(.replicaResponse(began.sent[0], .copy(nil)))
+        let began = try run.read(finding: Self.object)
+        try #require(began.sent.count == 1 && began.replies.isEmpty)
+        let end = run.receive(.replicaResponse(began.sent[0], .same))
         #expect(end.replies == [.found(Self.object)])
-        #expect(end.repairs == 1, "the stale copy")
+        #expect(end.repairs == 0 && end.sent.isEmpty)
         #expect(run.shard.workCount == 0)
         #expect(run.wait(.seconds(1)).hedges == 0)
     }
 
     @Test func `a slow read asks the third replica, and uses its answer`() throws {
         var run = try Run()
-        let began = run.get()
-        _ = run.receive(.loaded(began.loads[0], .success(nil)))
+        let began = try run.read(finding: nil)
         let due = try #require(run.shard.nextDeadline)
         let hedged = run.wait(.nanoseconds(run.now.nanoseconds(to: due)))
         #expect(hedged.hedges == 1)
@@ -119,14 +124,15 @@ import Testing
     @Test func `a replica that fails or disagrees about the partition is replaced at once`() throws {
         for isLost in [true, false] {
             var run = try Run()
-            let began = run.get()
-            _ = run.receive(.loaded(began.loads[0], .success(nil)))
-            let response = isLost ? ReplicaResponse.failed : .differentView(.zero)
+            let began = try run.read(finding: nil)
+            let response = isLost ? PeerResponse.failed : .differentView(.zero)
             let next = run.receive(.replicaResponse(began.sent[0], response))
             #expect(next.sent.count == 1)
             #expect(next.hedges == 0)
             #expect(run.receive(.replicaResponse(next.sent[0], .copy(nil))).replies == [.absent])
             #expect(run.wait(.seconds(10)).replies.isEmpty)
+            // The confirmation ends with its first alarm after the get that has taken over.
+            #expect(run.wait(.milliseconds(300)).replies.isEmpty)
             #expect(run.shard.workCount == 0)
         }
     }

@@ -123,7 +123,7 @@ import Testing
         members[2] = Member(id: members[2].id, name: "n3", host: "h", port: 3, state: .up, holdings: .none(of: 4))
         let ring = HashRing(Membership(members), configuration: view.ring.configuration)
         var tally = ScanTally(
-            ClusterView(ring: ring, own: ring.members[0].id, unreachable: []), read: .size(.one), primaryRead: .quorum)
+            ClusterView(ring: ring, own: ring.members[0].id, unreachable: []), read: .one, primaryRead: .quorum)
         for member: MemberIndex in [0, 2] { tally.count(.replicas, of: member) }
         #expect(tally.shortfall(at: 0, without: [])?.missing.map(\.name) == ["n2"])
         tally.count(.replicas, of: 1)

@@ -9,7 +9,7 @@ import Testing
 @testable import NodeCore
 
 @Suite struct KeyProposerTests {
-    private static let full = KeyFailure.storage("full", outcome: .notApplied)
+    private static let full = RequestFailure.storage("full", outcome: .notApplied)
     private let proposer = KeyProposer(key: ByteBuffer(string: "k"), token: Token(value: 1))
     private let writer = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
 

@@ -69,7 +69,7 @@ extension KeyTrace {
 
     // MARK: - Clients
 
-    func text(of request: Request) -> String {
+    func text(of request: KeyRequest) -> String {
         let mode = request.options.sloppy ? "" : ", strict"
         switch request {
         case .get(let get):
@@ -77,6 +77,8 @@ extension KeyTrace {
         case .put(let put):
             let count = (put.options.write ?? .quorum).resolved(owners: cluster.ring.replicas)
             return "\(text(of: put)), W \(put.options.writesLocally ? "local" : "\(count)")\(mode)"
+        case .atomic:
+            return "an atomic operation on \(Self.key)"
         }
     }
 
@@ -91,11 +93,12 @@ extension KeyTrace {
         }
     }
 
-    func text(of response: Response) -> String {
+    func text(of response: KeyResponse) -> String {
         switch response {
         case .found(let object): object.siblings.map { text(of: $0.content) }.joined(separator: " and ")
         case .absent: "there is no \(Self.key)"
         case .written(let dot, _): "written as \(name(of: dot))"
+        case .returned(let bytes, _, _): "returns \"\(String(buffer: bytes))\""
         case .failed(let failure):
             failure.outcome == .unknown
                 ? "failed: the write may or may not have taken effect" : "failed without effect"
@@ -113,20 +116,21 @@ extension KeyTrace {
     private func text(ofRequest frame: Frame) -> String? {
         var payload = frame.payload
         switch frame.kind {
-        case .replica: return (try? ReplicaRequest(decoding: &payload)).flatMap { text(of: $0) }
+        case .replica: return (try? PeerRequest(decoding: &payload)).flatMap { text(of: $0) }
         case .reads: return "is your copy of \(Self.key) the one with this hash?"
         case .handoff: return (try? HandoffRequest(decoding: &payload)).flatMap { text(of: $0) }
         default: return nil
         }
     }
 
-    private func text(of request: ReplicaRequest) -> String? {
+    private func text(of request: PeerRequest) -> String? {
         switch request {
         case .read: return "read \(Self.key)"
         case .store(_, let object, .write, _): return "store \(text(of: object))"
         case .store(_, let object, .fallback, _): return "store \(text(of: object)) in place of an owner"
         case .store(_, let object, .repair, _): return "store \(text(of: object)) as a repair"
-        case .coordinate(let put, _, let lease):
+        case .coordinate(.atomic, _, _): return "coordinate an atomic operation on \(Self.key)"
+        case .coordinate(.plain(let put), _, let lease):
             let lease = lease.map { ", lease \($0.duration / 1_000_000) ms" } ?? ""
             return "coordinate \(text(of: put))\(lease)"
         case .time: return "what is your time?"
@@ -173,11 +177,7 @@ extension KeyTrace {
         var payload = frame.payload
         if !frame.flags.contains(.failure) {
             if frame.kind == .reads { return "the same as yours" }
-            var report = payload
-            if frame.kind == .replica, case .storedButUnseen? = try? PeerResponse(decoding: &report, to: .forward) {
-                return "stored, but I knew more"
-            }
-            if frame.kind == .replica, let response = try? ReplicaResponse(decoding: &payload) {
+            if frame.kind == .replica, let response = try? PeerResponse(decoding: &payload, to: .forward) {
                 return text(of: response)
             }
             if frame.kind == .handoff, let response = try? HandoffResponse(decoding: &payload) {
@@ -187,17 +187,20 @@ extension KeyTrace {
         return "failed"
     }
 
-    private func text(of response: ReplicaResponse) -> String {
+    private func text(of response: PeerResponse) -> String {
         switch response {
-        case .copy(let object): object.map { text(of: $0) } ?? "no copy"
+        case .same: "the same as yours"
+        case .storedButUnseen: "stored, but I knew more"
+        case .copy(let object), .nonVotingCopy(let object): object.map { text(of: $0) } ?? "no copy"
         case .stored(let isDurable): isDurable ? "stored on disk" : "stored in memory"
         case .coordinated(let response, _): text(of: response)
         case .tooLate: "too late: not applied"
+        case .farewell: "I stop"
         case .time: "my time"
         case .differentView: "rejected: my ring differs"
         case .busy: "busy"
         case .damaged: "my copy is damaged"
-        case .failed: "failed"
+        case .failed, .lacksRoom: "failed"
         }
     }
 

@@ -189,7 +189,7 @@ final class KeyTrace: StoredTrace {
 
     /// Writes the key through a node, and waits for the response.
     func put(_ value: String, to name: String, _ options: RequestOptions = RequestOptions()) {
-        if let request = Request(VirtualCluster.write(Self.key, value, options)) { send(request, to: name) }
+        send(VirtualCluster.write(Self.key, value, options), to: name)
     }
 
     /// Deletes the key through a node, and waits for the response.
@@ -211,11 +211,11 @@ final class KeyTrace: StoredTrace {
         send(.get(GetRequest(key: ByteBuffer(string: Self.key), options: options)), to: name)
     }
 
-    private func send(_ request: Request, to name: String) {
+    private func send(_ request: KeyRequest, to name: String) {
         add("client → \(name)", text(of: request))
         lastTime = cluster.now
         showsTime = true
-        let client = cluster.submit(KeyRequest(request), to: host(name))
+        let client = cluster.submit(request, to: host(name))
         _ = cluster.run(within: .seconds(10)) { cluster.answer(to: client) != nil }
         showsTime = false
     }

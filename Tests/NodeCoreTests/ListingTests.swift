@@ -58,7 +58,7 @@ import VirtualDisk
             expiry: .after(milliseconds: 100))
         _ = try cluster.ask(.put(brief), of: 0)
         cluster.run(.seconds(1))
-        var draft = PageDraft(ListRequest(), read: .size(.all), view: try #require(cluster.hosts[0].node).view)
+        var draft = PageDraft(ListRequest(), read: .all, view: try #require(cluster.hosts[0].node).view)
         for (member, scan) in draft.plan(.replicas) {
             let node = try #require(cluster.hosts.first { $0.id == draft.view.id(of: member) }?.node)
             let scanned = try node.reader.keys(scan, in: node.view.ring.tokenSpace)
@@ -147,7 +147,7 @@ import VirtualDisk
     @Test(arguments: [1, 2])
     func `a page ends before a record that too many replicas cannot read`(damagedCopies: Int) throws {
         let cluster = try VirtualCluster.resting(3)
-        var draft = PageDraft(ListRequest(), read: .size(.quorum), view: try #require(cluster.hosts[0].node).view)
+        var draft = PageDraft(ListRequest(), read: .quorum, view: try #require(cluster.hosts[0].node).view)
         for (member, _) in draft.plan(.replicas) {
             var scanned = ScannedKeys(generation: .first)
             if member < damagedCopies { scanned.unreadable = [77] }

@@ -29,7 +29,7 @@ import WireFormat
         #expect(violation == nil)
     }
 
-    private func failure(of response: Response?) -> RequestFailure? {
+    private func failure(of response: KeyResponse?) -> RequestFailure? {
         if case .failed(let failure) = response { failure } else { nil }
     }
 
@@ -93,9 +93,9 @@ import WireFormat
             let renewal = AtomicCommand(AtomicOperation(.expire(.after(milliseconds: 60_000))), on: Self.key)
             #expect(failure(of: sites.cluster.ask(.atomic(renewal), of: 1))?.outcome == .notApplied)
             var delete = CountedDelete(of: Self.key)
-            let read = KeyResponse(try #require(sites.cluster.ask(delete.first, of: 1)))
+            let read = try #require(sites.cluster.ask(delete.first, of: 1))
             guard case .send(let request) = delete.receive(read, now: { 0 }) else { throw CancellationError() }
-            #expect(KeyResponse(try #require(sites.cluster.ask(request, of: 1))).dot != nil)
+            #expect(sites.cluster.ask(request, of: 1)?.dot != nil)
         }
     }
 
@@ -207,7 +207,7 @@ import WireFormat
             .replicaRequest(.coordinate(.plain(put), view: placement, lease: nil), from: .client(1))
         ]
         while !events.isEmpty {
-            shard.handle(events.removeFirst(), at: .zero, into: &effects)
+            shard.receive(events.removeFirst(), at: .zero, into: &effects)
             for effect in effects.takeAll() {
                 if case .store(let call, .write) = effect {
                     events += [.prepared(call, .written(object: object, dot: dot)), .committed(call, nil)]
@@ -216,7 +216,7 @@ import WireFormat
                 }
             }
         }
-        shard.handleAlarms(at: Instant(nanoseconds: configuration.fallbackDelay), into: &effects)
+        shard.expire(at: Instant(nanoseconds: configuration.fallbackDelay), into: &effects)
         let hints = effects.takeAll().count { if case .store(_, .hint) = $0 { true } else { false } }
         #expect((shard.workCount, hints) == (limit == 2 ? (0, 3) : (1, 0)))
     }
@@ -225,19 +225,22 @@ import WireFormat
         var shard = RequestShard(configuration: ShardConfiguration(), view: try view(members: 6))
         func handle(_ event: RequestEvent) -> [RequestEffect] {
             var effects = Effects<RequestEffect>()
-            shard.handle(event, at: .zero, into: &effects)
+            shard.receive(event, at: .zero, into: &effects)
             return effects.takeAll()
         }
         let plan = ReplicaPlan(
             view: shard.view, token: shard.view.ring.tokenSpace.token(of: Self.key), down: DownNodes())
         let put = PutRequest(key: Self.key, content: .tombstone, options: .local)
-        let reads = handle(
+        var pending = handle(
             .replicaRequest(.coordinate(.plain(put), view: plan.placement, lease: nil), from: .client(1)))
         _ = handle(.viewChanged(try view(members: 5)))
         var effects: [RequestEffect] = []
-        for read in reads {
-            if case .load(let call, _, _, _) = read { effects += handle(.loaded(call, .success(nil))) }
-            if case .send(_, _, let call) = read { effects += handle(.replicaResponse(call, .copy(nil))) }
+        while !pending.isEmpty {
+            switch pending.removeFirst() {
+            case .load(let call, _, _, _): pending += handle(.loaded(call, .success(nil)))
+            case .send(.read, _, let call): pending += handle(.replicaResponse(call, .copy(nil)))
+            case let effect: effects.append(effect)
+            }
         }
         guard effects.count == 1, case .answerPeer(.differentView, _) = effects[0] else {
             Issue.record("the write goes on with \(effects)")

@@ -63,12 +63,12 @@ import Testing
         if start > 0 { #expect(try cluster.page(ListRequest(), of: survivor).get().next == start) }
         #expect(try cluster.page(ListRequest(cursor: start), of: survivor) == .failure(.loss(of: first)))
         let queries: [KeyQuery] = [.range(RangeRequest()), .changes(ChangesRequest())]
-        func failures() throws -> [KeyFailure] {
+        func failures() throws -> [RequestFailure] {
             try queries.compactMap {
                 if case .failed(let failure) = try cluster.ask($0, of: survivor) { failure } else { nil }
             }
         }
-        #expect(try failures() == queries.map { _ in KeyFailure(.loss(of: first)) })
+        #expect(try failures() == queries.map { _ in RequestFailure.loss(of: first) })
         acceptLoss()
         #expect(try failures() == [])
         #expect(try cluster.page(ListRequest(cursor: start), of: survivor).get().next == nil)

@@ -39,10 +39,10 @@ import Testing
         var effects = Effects<RequestEffect>()
         var now = time(arrival)
         let put = PutRequest(key: key, content: .value(key, contentType: ""), options: RequestOptions(timeout: timeout))
-        shard.handle(.request(.put(put), from: .client(1)), at: now, into: &effects)
+        shard.receive(.request(.put(put), from: .client(1)), at: now, into: &effects)
         if effects.isEmpty, let alarm = shard.nextDeadline {
             now = alarm
-            shard.handleAlarms(at: now, into: &effects)
+            shard.expire(at: now, into: &effects)
         }
         guard case .send(_, let node, _) = effects.takeAll().first else { return [] }
         return [owners.firstIndex(of: node) ?? -1, Int(now.nanoseconds / 1_000_000)]

@@ -1,3 +1,4 @@
+import Coordinator
 import StateMachines
 import Storage
 import Testing

@@ -12,17 +12,15 @@ import Testing
         reads: Bool, writes: Bool
     ) throws {
         var configuration = ShardConfiguration()
-        var effects = Effects<RequestEffect>()
-        (configuration.readsLocally, configuration.writesLocally, configuration.leaseDuration) = (reads, writes, 0)
-        let view = try RequestShardTests.Run.view(version: Member.ownSoftwareVersion)
-        var shard = RequestShard(configuration: configuration, view: view)
+        (configuration.read, configuration.write) = (reads ? .local : .quorum, writes ? .local : .quorum)
+        var run = try RequestShardTests.Run()
+        let view = run.shard.view
+        run.shard = RequestShard(configuration: configuration, view: view)
+        var origins: Set<NodeID?> = []
         for number in 0..<20 {
             let command = AtomicCommand(AtomicOperation(.increment(1)), on: ByteBuffer(string: "key-\(number)"))
-            shard.handle(.request(.atomic(command), from: .client(1)), at: .zero, into: &effects)
-        }
-        var origins: Set<NodeID?> = []
-        for case .send(.coordinate(.atomic(let command), _, _), _, _) in effects.takeAll() {
-            origins.insert(command.origin)
+            let effects = run.receive(.request(.atomic(command), from: .client(1)))
+            for case .send(.coordinate(.atomic(let sent), _, _), _, _) in effects { origins.insert(sent.origin) }
         }
         #expect(origins == [reads || writes ? view.own : nil])
     }

@@ -46,7 +46,7 @@ import WireFormat
         cluster.onEffects = { _, effects in
             for case .ask(let frame, second, _) in effects where frame.kind == .replica {
                 var payload = frame.payload
-                if case .store(_, let object, _, _) = try? ReplicaRequest(decoding: &payload) { sent.append(object) }
+                if case .store(_, let object, _, _) = try? PeerRequest(decoding: &payload) { sent.append(object) }
             }
         }
         defer { cluster.onEffects = nil }
@@ -60,7 +60,7 @@ import WireFormat
     ) throws {
         let through = content == .tombstone ? owners[0] : owners[2]
         let put = KeyRequest.put(PutRequest(key: Self.key, content: content, options: options))
-        var responses: [Response] = []
+        var responses: [KeyResponse] = []
         let sent = try objectsSent {
             for _ in 0..<2 {
                 responses.append(try cluster.ask(put, of: through))

@@ -27,8 +27,8 @@ import VirtualTime
     }
 
     private func sum(of client: Int) -> String? {
-        guard case .written(_, let output?) = cluster.answer(to: client) else { return nil }
-        return Response.found(output).values?.first
+        guard case .returned(let output, _, .some) = cluster.answer(to: client) else { return nil }
+        return String(buffer: output)
     }
 
     @Test func `programs of one key run as tasks, in batches`() throws {

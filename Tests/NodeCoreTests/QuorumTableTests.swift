@@ -53,7 +53,7 @@ import Testing
     private func ask(
         _ cluster: VirtualCluster, _ key: String, _ parameter: QuorumParameter, _ size: QuorumSize, _ isSloppy: Bool,
         of host: Int
-    ) throws -> Response {
+    ) throws -> KeyResponse {
         var options = RequestOptions(read: .one, write: .one, sloppy: isSloppy)
         switch parameter {
         case .r: options.read = size

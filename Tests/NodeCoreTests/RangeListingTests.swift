@@ -54,7 +54,7 @@ import Testing
     @Test(arguments: [2, 3]) func `a listing that begins a feed reads from a majority`(members: Int) throws {
         let view = try VirtualCluster.resting(members).script.nodes[0].view
         for beginsFeed in [false, true] {
-            let draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .size(.one), view: view)
+            let draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .one, view: view)
             #expect(draft.gap?.required == (beginsFeed ? 2 : 1))
         }
     }

@@ -39,7 +39,7 @@ import WireFormat
         #expect(recordCounts == [1, 1, 1] && cluster.hosts.map { $0.node?.reader.unprovenReaps } == [0, 0, 0])
         for (generation, count) in [(0, 1), (2, 1), (6, 1), (3, 2)] as [(UInt64, Int)] {
             var payload = ByteBuffer()
-            ReplicaRequest.store(key: key, object: old, purpose: .repair, generation: ReapGeneration(generation))
+            PeerRequest.store(key: key, object: old, purpose: .repair, generation: ReapGeneration(generation))
                 .encode(into: &payload)
             cluster.inject(.replica, payload, into: 0)
             cluster.run(.seconds(1))
@@ -54,7 +54,7 @@ import WireFormat
         let leader = try #require(cluster.hosts.firstIndex { $0.id == owner })
         var (object, payload) = (Object(), ByteBuffer())
         object.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: ActorID(node: .zero, epoch: 1))
-        ReplicaRequest.store(key: lonely, object: object, purpose: .repair).encode(into: &payload)
+        PeerRequest.store(key: lonely, object: object, purpose: .repair).encode(into: &payload)
         cluster.inject(.replica, payload, into: leader)
         var verdicts: [Bool] = []
         for _ in 0..<2 {
@@ -70,9 +70,9 @@ import WireFormat
         let placement = PlacementView(
             epoch: ring.epoch, fingerprint: ring.replicas(of: ring.partition(of: Token(key: key))).fingerprint)
         var shard = RequestShard(configuration: ShardConfiguration(), view: view)
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         for number in 2...6 as ClosedRange<UInt64> {
-            let read = ReplicaRequest.read(key: key, view: placement, generation: ReapGeneration(number))
+            let read = PeerRequest.read(key: key, view: placement, generation: ReapGeneration(number))
             shard.receive(.replicaRequest(read, from: .client(1)), at: .zero, into: &effects)
         }
         let loads = effects.takeAll().map { if case .load = $0 { true } else { false } }

@@ -23,7 +23,7 @@ extension RequestShardTests {
             let put = Self.putWithContext(index)
             let began = run.receive(.request(.put(put), from: .client(UInt64(index))))
             guard case .send(.coordinate, let first, let call)? = began.first else { continue }
-            let busy = ReplicaResponse.coordinated(.failed(.busy(retryAfterMilliseconds: 5)), at: nil)
+            let busy = PeerResponse.coordinated(.failed(.busy(retryAfterMilliseconds: 5)), at: nil)
             var effects = run.receive(.replicaResponse(call, busy))
             // The next coordinator is this node, or the third node and then this one.
             if case .send(.coordinate, let second, let next)? = effects.first {
@@ -97,7 +97,7 @@ extension RequestShardTests {
             while Self.replies(effects).isEmpty {
                 switch effects.first {
                 case .send(.coordinate, _, let call)?:
-                    let busy = ReplicaResponse.coordinated(.failed(.busy(retryAfterMilliseconds: .max)), at: nil)
+                    let busy = PeerResponse.coordinated(.failed(.busy(retryAfterMilliseconds: .max)), at: nil)
                     effects = run.receive(.replicaResponse(call, busy))
                 case .store(let call, .write)?:
                     effects = run.receive(.prepared(call, .refused(.busy)))
@@ -174,11 +174,11 @@ extension RequestShardTests {
         var run = try Run()
         let view = try Run.view(unreachable: [])
         let put = PutRequest(
-            key: ByteBuffer(string: "key"), content: .value(ByteBuffer(string: "1"), contentType: ""))
+            key: try run.ownKey(), content: .value(ByteBuffer(string: "1"), contentType: ""))
         let replicas = view.ring.replicas(of: view.ring.partition(of: Token(key: put.key)))
         let placement = PlacementView(epoch: view.ring.epoch, fingerprint: replicas.fingerprint)
         let caller = Caller.connection(1, requestID: 2)
-        let began = run.receive(.replicaRequest(.coordinate(put, view: placement, lease: nil), from: caller))
+        let began = run.receive(.replicaRequest(.coordinate(.plain(put), view: placement, lease: nil), from: caller))
         guard case .store(let call, .write)? = began.first else {
             Issue.record("\(began)")
             return
@@ -246,7 +246,7 @@ extension RequestShardTests {
             var effects = run.receive(.prepared(call, .refused(.storage(.damaged))))
             for effect in effects {
                 switch effect {
-                case .load(let own, _, _): effects += run.receive(.loaded(own, .failure(.damaged)))
+                case .load(let own, _, _, _): effects += run.receive(.loaded(own, .failure(.damaged)))
                 case .send(.read, _, let other):
                     effects += run.receive(.replicaResponse(other, isAnswered ? .copy(Self.object) : .failed))
                 default: break

@@ -7,7 +7,7 @@ import Storage
 import Testing
 
 extension RequestShardTests {
-    private static func merges(_ effects: [ShardEffect]) -> [CallID] {
+    static func merges(_ effects: [RequestEffect]) -> [CallID] {
         effects.compactMap { effect in
             switch effect {
             case .store(let call, .merge): call
@@ -17,7 +17,7 @@ extension RequestShardTests {
         }
     }
 
-    private static func calls(_ effects: [ShardEffect]) -> [CallID] {
+    static func calls(_ effects: [RequestEffect]) -> [CallID] {
         effects.compactMap { if case .send(.store, _, let call) = $0 { call } else { nil } }
     }
 
@@ -56,22 +56,20 @@ extension RequestShardTests {
 
     @Test func `a request that waits for a new view uses it at once`() throws {
         var run = try Run()
-        let (own, other) = try Self.beginRead(&run, sloppy: true)
-        _ = run.receive(.loaded(own, .success(nil)))
-        _ = run.receive(.replicaResponse(other, .differentView(.zero)))
+        let other = try Self.beginRead(&run, finding: nil, sloppy: true)
+        _ = run.receive(.replicaResponse(other.call, .differentView(.zero)))
         let view = try Run.view(members: 2)
         let epochs = run.receive(.viewChanged(view)).compactMap { effect in
-            if case .send(.read(_, let placement, _), _, _) = effect { placement.epoch } else { nil }
+            if case .send(.read(_, let placement, _, _), _, _) = effect { placement.epoch } else { nil }
         }
         #expect(epochs == [view.ring.epoch])
     }
 
     @Test func `a shard without requests has no deadline`() throws {
         var run = try Run()
-        let (own, other) = try Self.beginRead(&run)
+        let other = try Self.beginRead(&run, finding: Self.object)
         #expect(run.shard.nextDeadline != nil)
-        _ = run.receive(.loaded(own, .success(Self.object)))
-        _ = run.receive(.replicaResponse(other, .copy(Self.object)))
+        _ = run.receive(.replicaResponse(other.call, .same))
         #expect(run.shard.workCount == 0 && run.shard.nextDeadline == nil)
     }
 
@@ -81,7 +79,7 @@ extension RequestShardTests {
         var configuration = ShardConfiguration()
         configuration.isDurable = isDurable
         run.shard = RequestShard(configuration: configuration, view: try Run.view())
-        let store = ReplicaRequest.store(key: ByteBuffer(string: "key"), object: Self.object, purpose: .repair)
+        let store = PeerRequest.store(key: ByteBuffer(string: "key"), object: Self.object, purpose: .repair)
         let began = run.receive(.replicaRequest(store, from: .connection(1, requestID: 2)))
         let answers = run.receive(.committed(try #require(Self.merges(began).first), nil)).compactMap { effect in
             if case .answerPeer(let response, _) = effect { response } else { nil }

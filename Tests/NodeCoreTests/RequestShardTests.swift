@@ -12,9 +12,10 @@ import Testing
 @Suite struct RequestShardTests {
     static let ids = (1...4).map { NodeID(high: 0, low: UInt64($0)) }
 
+    /// The other nodes report their time at once if they are asked. `ForwardingTests` has nodes that do not.
     struct Run: ~Copyable {
         var shard: RequestShard
-        var effects = Effects<ShardEffect>()
+        var effects = Effects<RequestEffect>()
         var now = Instant.zero
 
         init(members: Int = 3) throws {
@@ -30,14 +31,11 @@ import Testing
                 }
                 view = try Self.view(members: members) { owned[Int($0.low) - 1] }
             }
-            var configuration = ShardConfiguration()
-            // `ForwardingTests` has the tests of leases.
-            configuration.leaseDuration = 0
-            shard = RequestShard(configuration: configuration, view: view)
+            shard = RequestShard(configuration: ShardConfiguration(), view: view)
         }
 
         static func view(
-            unreachable: Set<NodeID> = [], holders: Int = 3, members: Int = 3, version: String = Release.version,
+            unreachable: Set<NodeID> = [], holders: Int = 3, members: Int = 3,
             holdings: ((NodeID) -> PartitionSet)? = nil
         ) throws -> ClusterView {
             let ring = try #require(RingConfiguration(partitions: 32, replicas: 3))
@@ -46,48 +44,71 @@ import Testing
                     Member(
                         id: id, name: "\(id.low)", host: "10.0.0.\(id.low)", port: 7400, state: .up,
                         holdings: holdings?(id) ?? (id.low <= holders ? .all(of: 32) : .none(of: 32)),
-                        softwareVersion: version)
+                        softwareVersion: Member.ownSoftwareVersion)
                 })
             return ClusterView(
                 ring: HashRing(membership, configuration: ring), own: RequestShardTests.ids[0], unreachable: unreachable
             )
         }
 
-        mutating func receive(_ event: ShardEvent) -> [ShardEffect] {
+        mutating func receive(_ event: RequestEvent) -> [RequestEffect] {
             shard.receive(event, at: now, into: &effects)
-            return effects.takeAll()
+            return takeEffects()
         }
 
-        mutating func wait(_ duration: Duration) -> [ShardEffect] {
+        mutating func wait(_ duration: Duration) -> [RequestEffect] {
             now = now.advanced(by: duration)
             shard.expire(at: now, into: &effects)
-            return effects.takeAll()
+            return takeEffects()
+        }
+
+        private mutating func takeEffects() -> [RequestEffect] {
+            var all: [RequestEffect] = []
+            for effect in effects.takeAll() {
+                if case .send(.time, let node, let call) = effect {
+                    all += receive(.replicaResponse(call, .time(NodeTime(bootID: node.low, instant: now))))
+                } else {
+                    all.append(effect)
+                }
+            }
+            return all
+        }
+
+        /// Returns the number of requests after one more fallback delay, for which a confirmation can outlast its read.
+        mutating func remainingWork() -> Int {
+            _ = wait(.nanoseconds(ShardConfiguration().fallbackDelay))
+            return shard.workCount
+        }
+
+        /// Returns a key whose first owner is this node.
+        func ownKey() throws -> ByteBuffer {
+            let ring = shard.view.ring
+            let key = (0..<100).map { ByteBuffer(string: "key-\($0)") }.first {
+                ring.ownerIDs(of: ring.partition(of: Token(key: $0))).first == RequestShardTests.ids[0]
+            }
+            return try #require(key)
         }
 
         /// Begins a write that this node coordinates, up to the copies that it sends to the two other nodes.
         mutating func beginWrite(_ options: RequestOptions = RequestOptions(), storeTime: Duration? = nil) throws -> (
             own: CallID, others: [CallID], client: Caller
         ) {
-            for index in 0... {
-                let key = ByteBuffer(string: "key-\(index)")
-                let content = Sibling.Content.value(ByteBuffer(string: "1"), contentType: "")
-                let put = PutRequest(key: key, content: content, options: options)
-                let began = receive(.request(.put(put), from: .client(UInt64(index))))
-                for case .store(let call, .write) in began {
-                    if let storeTime { _ = wait(storeTime) }
-                    var object = Object()
-                    let dot = object.write(
-                        content, expiry: 0, timestamp: HybridTimestamp(milliseconds: 1), seeing: .everythingHere,
-                        as: ActorID(node: RequestShardTests.ids[0], epoch: 1))
-                    let sent = receive(.prepared(call, .written(object: object, dot: dot)))
-                    let others: [CallID] = sent.compactMap { effect in
-                        if case .send(_, _, let call) = effect { call } else { nil }
-                    }
-                    try #require(others.count == 2)
-                    return (call, others, .client(UInt64(index)))
-                }
+            let content = Sibling.Content.value(ByteBuffer(string: "1"), contentType: "")
+            let put = PutRequest(key: try ownKey(), content: content, options: options)
+            let writes: [CallID] = receive(.request(.put(put), from: .client(1))).compactMap { effect in
+                if case .store(let call, .write) = effect { call } else { nil }
             }
-            throw CancellationError()
+            let call = try #require(writes.first)
+            if let storeTime { _ = wait(storeTime) }
+            var object = Object()
+            let dot = object.write(
+                content, expiry: 0, timestamp: HybridTimestamp(milliseconds: 1), seeing: .everythingHere,
+                as: ActorID(node: RequestShardTests.ids[0], epoch: 1))
+            let others: [CallID] = receive(.prepared(call, .written(object: object, dot: dot))).compactMap { effect in
+                if case .send(_, _, let call) = effect { call } else { nil }
+            }
+            try #require(others.count == 2)
+            return (call, others, .client(1))
         }
     }
 
@@ -116,7 +137,7 @@ import Testing
         var run = try Run(members: 4)
         let delay = Duration.nanoseconds(ShardConfiguration().fallbackDelay)
         _ = try run.beginWrite(storeTime: delay * 2)
-        func sends(_ effects: [ShardEffect]) -> Int { effects.count { if case .send = $0 { true } else { false } } }
+        func sends(_ effects: [RequestEffect]) -> Int { effects.count { if case .send = $0 { true } else { false } } }
         #expect(sends(run.wait(delay / 2)) == 0)
         #expect(sends(run.wait(delay / 2)) == 1)
     }
@@ -135,7 +156,7 @@ import Testing
         effects += run.receive(.committed(own, nil))
         effects += run.wait(.seconds(10))
 
-        let replies: [Response] = effects.compactMap { effect in
+        let replies: [KeyResponse] = effects.compactMap { effect in
             if case .reply(let response, client) = effect { response } else { nil }
         }
         #expect(replies.count == 1)

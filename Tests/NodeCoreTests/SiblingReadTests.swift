@@ -19,6 +19,6 @@ import Testing
                 expiry: value == "old" ? 5 : 0, timestamp: HybridTimestamp(milliseconds: 1),
                 seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 1, low: 1), epoch: 1))
         }
-        #expect(SiblingRead(.found(object), at: 10) == expected)
+        #expect(SiblingRead(of: object, at: 10) == expected)
     }
 }

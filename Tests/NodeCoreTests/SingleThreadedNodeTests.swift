@@ -72,7 +72,7 @@ import WireFormat
         let node = try node { $0.admission.operationLimit = 3 }
         var effects = Effects<NodeEffect>()
         node.receive(.start(seeds: []), at: .zero, into: &effects)
-        func put(_ number: UInt64) -> Response? {
+        func put(_ number: UInt64) -> KeyResponse? {
             let put = PutRequest(
                 key: ByteBuffer(integer: number), content: .value(ByteBuffer(string: "value"), contentType: ""))
             node.receive(.request(.put(put), client: number), at: .zero, into: &effects)

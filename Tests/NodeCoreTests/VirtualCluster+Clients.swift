@@ -13,10 +13,10 @@ extension VirtualCluster {
     /// Sends a request to a node without waiting. ``answer(to:)`` returns the response.
     func submit(_ request: KeyRequest, to index: Int) -> Int { script.submit(request, to: index) }
 
-    func answer(to client: Int) -> Response? { script.responses[client] }
+    func answer(to client: Int) -> KeyResponse? { script.responses[client] }
 
     /// Sends a request to a node, and waits for the response. Checks that it arrives by the request's deadline.
-    func ask(_ request: KeyRequest, of index: Int) throws -> Response {
+    func ask(_ request: KeyRequest, of index: Int) throws -> KeyResponse {
         let client = submit(request, to: index)
         let timeout = Duration.nanoseconds(request.timeout ?? 5_000_000_000)
         let isAnswered = run(within: timeout) { answer(to: client) != nil }
@@ -24,14 +24,14 @@ extension VirtualCluster {
         return try #require(answer(to: client))
     }
 
-    func get(_ key: String, of index: Int, _ options: RequestOptions = RequestOptions()) throws -> Response {
+    func get(_ key: String, of index: Int, _ options: RequestOptions = RequestOptions()) throws -> KeyResponse {
         try ask(.get(GetRequest(key: ByteBuffer(string: key), options: options)), of: index)
     }
 
     func put(
         _ key: String, _ value: String, of index: Int, seeing: WriteContext = .everythingHere,
         _ options: RequestOptions = RequestOptions()
-    ) throws -> Response {
+    ) throws -> KeyResponse {
         try ask(Self.write(key, value, seeing: seeing, options), of: index)
     }
 
@@ -60,7 +60,7 @@ extension VirtualCluster {
     func commit(_ order: PlanCommit, through index: Int) -> UInt64 { world.commit(order, at: hosts[index]) }
 }
 
-extension Response {
+extension KeyResponse {
     /// The values of a read, sorted; empty if there are none.
     var values: [String]? {
         switch self {
@@ -69,16 +69,12 @@ extension Response {
                 if case .value(let bytes, _) = sibling.content { String(buffer: bytes) } else { nil }
             }.sorted()
         case .absent: []
-        case .written, .failed: nil
+        case .written, .returned, .failed: nil
         }
     }
 
     var context: CausalContext? {
         if case .found(let object) = self { object.context } else { nil }
-    }
-
-    var dot: Dot? {
-        if case .written(let dot, _) = self { dot } else { nil }
     }
 
     var failure: RequestFailure? {

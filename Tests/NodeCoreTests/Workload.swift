@@ -136,7 +136,7 @@ struct Workload {
             if failure.outcome == .unknown {
                 markUnknown(key)
             }
-        case .found, .absent:
+        case .found, .absent, .returned:
             Issue.record("a write got the response \(response)")
         }
     }

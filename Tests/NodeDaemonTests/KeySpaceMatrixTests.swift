@@ -99,7 +99,7 @@ import WireFormat
             for place in Self.places {
                 let (path, name) = (url(place.stored), quoted(place.name))
                 var answers: [String] = [
-                    try await rpc(.request, at: node, Request.get(GetRequest(key: place.key)).encode),
+                    try await rpc(.request, at: node, KeyRequest.get(GetRequest(key: place.key)).encode),
                     try await node.redis("SUBSCRIBE \(quoted(place.stored))"),
                     try await node.redis("PUBSUB NUMSUB \(quoted(place.stored))"),
                 ]
@@ -126,7 +126,7 @@ import WireFormat
                 let (name, select) = (quoted(place.name), "SELECT \(place.database)\r\n")
                 let put = PutRequest(key: place.key, content: .value(ByteBuffer(string: "new"), contentType: ""))
                 let ways: [() async throws -> String] = [
-                    { try await rpc(.request, at: node, Request.put(put).encode) },
+                    { try await rpc(.request, at: node, KeyRequest.put(put).encode) },
                     { try await node.http("PUT /v1/kv/\(url(place.stored))", body: "1") },
                     { try await node.redis(select + "SET \(name) new") },
                     { try await node.redis(select + "DEL \(name)") },

@@ -75,11 +75,11 @@ extension ServedNode {
         async let byHTTP = http("PUT /v1/kv/http", body: value)
         async let byRedis = exchange(
             "*3\r\n$3\r\nSET\r\n$5\r\nredis\r\n$\(byteCount)\r\n\(value)\r\nPING\r\nQUIT\r\n", at: redisPort)
-        async let byRPC = rpc(.request) { Request.put(put).encode(into: &$0) }
+        async let byRPC = rpc(.request) { KeyRequest.put(put).encode(into: &$0) }
         var embeddedAnswer = "written"
         do { try await embedded.put(value, for: "embedded") } catch { embeddedAnswer = "\(error)" }
         var payload = try await byRPC.payload
-        return try await [byHTTP, byRedis, "\(Response(decoding: &payload))", embeddedAnswer]
+        return try await [byHTTP, byRedis, "\(KeyResponse(decoding: &payload))", embeddedAnswer]
     }
 }
 
@@ -262,7 +262,7 @@ extension ServedNode {
                 to: node.embedded.server.endpoint, with: PeerDialer(as: hello),
                 on: MultiThreadedEventLoopGroup.singleton.next())
             var (question, flagged, congested) = (ByteBuffer(), 0, 0)
-            ReplicaRequest.time.encode(into: &question)
+            PeerRequest.time.encode(into: &question)
             // Congestion ends after 100 ms, so a slow call may miss it.
             while congested < 5 || !features.isEmpty && flagged == 0 {
                 if traffic.end(.eventLoop(PeerAnswers()), lasting: 1_000_000_000) { congested += 1 }
@@ -277,7 +277,7 @@ extension ServedNode {
     @Test func `a large frame of a client for a group is not read without room`() async throws {
         try await run(timeout: .milliseconds(200)) { node, blockade in
             var payload = try await node.rpc(.group) { $0.writeRepeatingByte(0xFF, count: 1 << 20) }.payload
-            let failure = try KeyFailure(decoding: &payload)
+            let failure = try RequestFailure(decoding: &payload)
             #expect(failure == .busy(retryAfterMilliseconds: 1000))
             blockade.release()
         }

@@ -36,9 +36,9 @@ struct Visit: Sendable {
 // The key "k" has a value before each visit.
 extension Visit {
     private static let key = ByteBuffer(string: "k")
-    private static let get = Request.get(GetRequest(key: key))
-    private static let put = Request.put(PutRequest(key: key, content: .value(key, contentType: "")))
-    private static let delete = Request.put(PutRequest(key: key, content: .tombstone))
+    private static let get = KeyRequest.get(GetRequest(key: key))
+    private static let put = KeyRequest.put(PutRequest(key: key, content: .value(key, contentType: "")))
+    private static let delete = KeyRequest.put(PutRequest(key: key, content: .tombstone))
 
     static let all = overHTTP + overRedis + overRPC + embedded + atomicDatabases + tables
 
@@ -268,7 +268,7 @@ extension Visit {
         call("commit", .init(.commit)) {
             try await $0.commit(ChangePlan(plan: "?", changes: [], failuresTolerated: 0))
         },
-        call("service: put", operation(.put)) { try await $0.server.service.serve(put) },
+        call("service: put", operation(.put)) { try await $0.server.service.perform(put) },
         call("service: list", listing) { try await $0.server.service.list(ListRequest(prefix: key)) },
         call("service: readiness", .init(.readiness)) { try await $0.server.service.readiness() },
         call("service: plan", .init(.plan)) { try await $0.server.service.plan(PlanRequest(changes: [])) },
@@ -301,7 +301,7 @@ extension Visit {
         }
     }
 
-    private static func rpc(_ request: Request, _ operation: ClientOperation) -> Visit {
+    private static func rpc(_ request: KeyRequest, _ operation: ClientOperation) -> Visit {
         rpc("\(operation.kind)", .request, [operation]) { request.encode(into: &$0) }
     }
 

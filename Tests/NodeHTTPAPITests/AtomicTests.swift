@@ -36,7 +36,7 @@ struct AtomicTests {
     /// Sends a request to a node that answers from a script, and returns the response and what the node was asked.
     private func ask(
         _ method: String, _ query: String = "", _ fields: [String: String] = [:], body: String = "",
-        terms: WriteTerms? = Self.terms, script: [KeyResponse] = []
+        terms: WriteTerms = Self.terms, script: [KeyResponse] = []
     ) async throws -> (response: RawResponse, requests: [KeyRequest]) {
         let node = FakeNode(terms: terms)
         node.withState { $0.script = script }
@@ -101,13 +101,6 @@ struct AtomicTests {
         }
     }
 
-    @Test func `the service of another program gets no atomic operation`() async throws {
-        #expect(try await ask("PUT", "", Self.absent, terms: nil).response.status == 400)
-        let plain = try await ask("PUT", "atomic=false", Self.absent, terms: nil).response
-        #expect(plain.status == 204 && plain["X-Toystore-Atomic"] == "false")
-        #expect(try await ask("POST", "increment=1", terms: nil).response.status == 400)
-    }
-
     @Test(arguments: ["PUT", "DELETE"])
     func `a condition on a date is refused, unless a tag takes its place`(method: String) async throws {
         var fields = ["If-Unmodified-Since": "Sat, 01 Jan 2000 00:00:00 GMT"]
@@ -144,7 +137,7 @@ struct AtomicTests {
     }
 
     @Test func `a 503 was not applied, and an unknown outcome does not invite a repetition`() async throws {
-        let cases: [(KeyFailure, Int)] = [
+        let cases: [(RequestFailure, Int)] = [
             (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), 503),
             (.timeout(required: 2, available: 1, outcome: .notApplied), 503),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), 504),

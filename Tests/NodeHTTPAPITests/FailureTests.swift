@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Failures as problems")
 struct FailureTests {
-    private static let failures: [(KeyFailure, Int, String)] = [
+    private static let failures: [(RequestFailure, Int, String)] = [
         (
             .unavailable(
                 required: 2, available: 1, missing: [MissingMember(id: NodeID(high: 0, low: 1), name: "n2")],

@@ -29,7 +29,7 @@ extension FakeNode: QueryService {
         return OpenQuery { self.withState { $0.queries.open[number] = nil } }
     }
 
-    func publish(_: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
+    func publish(_: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
         completion(.success(0))
     }
 

@@ -8,11 +8,11 @@ import StateMachines
 import Synchronization
 
 /// A node that keeps objects in a dictionary, and fails requests for chosen keys.
-final class FakeNode: NodeService, KeyService {
+final class FakeNode: NodeService {
     struct State {
         var objects: [ByteBuffer: Object] = [:]
         var requests: [KeyRequest] = []
-        var failures: [ByteBuffer: KeyFailure] = [:]
+        var failures: [ByteBuffer: RequestFailure] = [:]
         /// The responses to the next requests, whatever they are.
         var script: [KeyResponse] = []
         var readiness = Readiness.ready(hasQuorum: true)
@@ -40,18 +40,17 @@ final class FakeNode: NodeService, KeyService {
     let valueByteLimit: Int
     private let actor = ActorID(node: NodeID(high: 1, low: 2), epoch: 1)
 
-    private let terms: WriteTerms?
+    private let terms: WriteTerms
 
-    /// Creates a node. One with `terms` gets atomic operations, which only its script can answer.
-    init(valueByteLimit: Int = 1 << 20, terms: WriteTerms? = nil) {
+    /// Creates a node. Only its script can answer atomic operations.
+    init(valueByteLimit: Int = 1 << 20, terms: WriteTerms = WriteTerms()) {
         self.valueByteLimit = valueByteLimit
         self.terms = terms
     }
 
     /// The service for the HTTP API.
     var service: any NodeService {
-        guard let terms else { return self }
-        return GatedService(Gate(before: self, policy: nil, writeTerms: { terms }))
+        GatedService(Gate(before: self, policy: nil, writeTerms: { [terms] in terms }))
     }
 
     func withState<Result: Sendable>(_ body: (inout State) -> Result) -> Result {
@@ -195,8 +194,4 @@ final class FakeNode: NodeService, KeyService {
     func readiness(completion: @escaping @Sendable (Readiness) -> Void) {
         completion(state.withLock { $0.readiness })
     }
-}
-
-extension KeyRequest {
-    var options: RequestOptions { Request(self)?.options ?? RequestOptions() }
 }

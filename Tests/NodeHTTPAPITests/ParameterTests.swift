@@ -163,7 +163,7 @@ struct ParameterTests {
         let (local, both) = (try EmbeddedConnection(), try EmbeddedConnection())
         try local.get("/v1/keys?order=key&r=local")
         #expect(
-            local.node.queries == [.range(RangeRequest(options: RequestOptions(readLevel: .local, writeLevel: nil)))])
+            local.node.queries == [.range(RangeRequest(options: RequestOptions(read: .local, write: nil)))])
         try both.get("/v1/keys?order=key&r=local&changes=true")
         #expect(try both.statuses() == [400] && both.node.queries.isEmpty)
     }

@@ -107,7 +107,7 @@ import Testing
     }
 
     @Test(arguments: [
-        (KeyFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
+        (RequestFailure.busy(retryAfterMilliseconds: 1), "TRYAGAIN not applied"),
         (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "CLUSTERDOWN not applied"),
         (.timeout(required: 2, available: 1, outcome: .notApplied), "CLUSTERDOWN not applied"),
         (.storage("full", outcome: .notApplied), "REFUSED not applied"),
@@ -116,7 +116,7 @@ import Testing
         (.storage("full", outcome: .unknown), "UNCERTAIN outcome unknown"),
     ])
     func `an error begins with its outcome, and an unknown one has no code that clients retry`(
-        failure: KeyFailure, beginning: String
+        failure: RequestFailure, beginning: String
     ) throws {
         node.failures[ByteBuffer(string: "a")] = failure
         #expect(try connect().send("INCR a") == "-\(beginning): \(failure)|")

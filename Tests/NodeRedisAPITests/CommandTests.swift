@@ -54,7 +54,7 @@ import Testing
 
     @Test func `only a failure without effect has a code that clients retry`() throws {
         let connection = try TestConnection(to: node)
-        let codes: [(KeyFailure, String)] = [
+        let codes: [(RequestFailure, String)] = [
             (.busy(retryAfterMilliseconds: 1), "-TRYAGAIN "),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .notApplied), "-CLUSTERDOWN "),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), "-UNCERTAIN "),
@@ -105,18 +105,6 @@ import Testing
         #expect(node.listRequests.map(\.cursor) == [2048, 2050])
         node.listResponse = .success(KeyPage(next: 1))
         #expect(connection.send("SCAN 0").hasPrefix("-REFUSED too many keys have nearly the same token"))
-    }
-
-    @Test func `the service of another program gets only the requests that it has always got`() throws {
-        let client = try TestConnection(isOfAnotherProgram: true)
-        client.node.isHolding = true
-        client.send("DEL b")
-        #expect(client.node.held.map { if case .get = $0.request { true } else { false } } == [true])
-        let other = try TestConnection(isOfAnotherProgram: true)
-        #expect(other.send("SET a 1", "DEL a") == "+OK|:1|")
-        for command in ["INCR a", "GETSET a 2"] {
-            #expect(other.send(command) == "-REFUSED the service behind this port has no atomic operations|")
-        }
     }
 
     @Test(arguments: [("*b", 5000, false), ("*b", 100, true), ("", 5000, true)])

@@ -12,10 +12,10 @@ import Tracing
 
 /// A node that keeps objects in a dictionary, and can hold requests back.
 // Unchecked, because a test uses its node on one thread.
-final class FakeNode: NodeService, KeyService, QueryService, PollService, @unchecked Sendable {
+final class FakeNode: NodeService, QueryService, PollService, @unchecked Sendable {
     let valueByteLimit = 1 << 20
     var objects: [ByteBuffer: Object] = [:]
-    var failures: [ByteBuffer: KeyFailure] = [:]
+    var failures: [ByteBuffer: RequestFailure] = [:]
     var wall: UInt64 = 1_763_800_000_000
     /// Whether atomic operations can run.
     var hasMajority = true
@@ -40,7 +40,7 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
     private(set) var published: [String] = []
     /// Whether the completions of messages wait in ``heldMessages``.
     var isHoldingMessages = false
-    private(set) var heldMessages: [@Sendable (Result<Int, KeyFailure>) -> Void] = []
+    private(set) var heldMessages: [@Sendable (Result<Int, RequestFailure>) -> Void] = []
     /// What a poll gets besides the answer of this node.
     var otherAnswers = PollResult()
     private var respondents: [Respondent] = []
@@ -151,7 +151,7 @@ final class FakeNode: NodeService, KeyService, QueryService, PollService, @unche
         receivers.append(receiver)
     }
 
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
         published.append(String(buffer: message.payload))
         guard !isHoldingMessages else { return heldMessages.append(completion) }
         completion(.success(deliver(message.payload, to: String(buffer: message.channel))))

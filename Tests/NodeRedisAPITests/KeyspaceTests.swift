@@ -68,7 +68,8 @@ import Testing
         let connection = try TestConnection(to: node)
         connection.send("SELECT 1", "SET a 1")
         let key = try #require(node.objects.keys.first)
-        node.serve(.put(PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()))), via: .http) { _ in }
+        node.perform(.put(PutRequest(key: key, content: .tombstone, seeing: .seen(CausalContext()))), via: .http) { _ in
+        }
         #expect(node.objects[key]?.isDeleted(at: node.wall) == false)
         #expect(connection.send("GET a", "KEYS *", "SCAN 0", "DBSIZE", "RANDOMKEY") == "$-1|*0|*2|$1|0|*0|:0|$-1|")
         #expect(connection.send("INFO stats").contains("|keyspace_hits:0|"))

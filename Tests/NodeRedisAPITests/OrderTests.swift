@@ -7,7 +7,7 @@ import Testing
 /// Which commands of a connection overlap although their keys differ, and what follows a failed write.
 @Suite struct OrderTests {
     private let node = FakeNode()
-    private static let timeout = KeyFailure.timeout(required: 2, available: 1, outcome: .unknown)
+    private static let timeout = RequestFailure.timeout(required: 2, available: 1, outcome: .unknown)
 
     private func connect(isStrict: Bool = false) throws -> TestConnection {
         var configuration = RedisAPIConfiguration()
@@ -103,7 +103,7 @@ import Testing
     @Test(arguments: [
         (Self.timeout, "-REFUSED not applied: "), (.busy(retryAfterMilliseconds: 1), "-TRYAGAIN not applied: "),
     ])
-    func `nothing announces a failed write that may still take effect`(failure: KeyFailure, error: String) throws {
+    func `nothing announces a failed write that may still take effect`(failure: RequestFailure, error: String) throws {
         node.failures[ByteBuffer(string: "a")] = failure
         let (waves, replies) = try run("SET a 1;DEL z;SADD y 1;PUBLISH c 1;MULTI;PUBLISH c 1;EXEC;SET b 1")
         #expect(waves == ["a", "b"] && node.published.isEmpty)

@@ -18,7 +18,7 @@ final class TestConnection {
     init(
         to node: FakeNode = FakeNode(), configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         budget: ConnectionBudget = ConnectionBudget(limit: 8), tracer: RequestTracer? = nil,
-        observer: RedisObserver? = nil, isOfAnotherProgram: Bool = false, reception: (any Reception)? = nil,
+        observer: RedisObserver? = nil, reception: (any Reception)? = nil,
         policy: Gate.Policy? = nil, groups: (any GroupService)? = nil, metrics: MetricsRecorder? = nil,
         otherThread: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void = { $0() }
     ) throws {
@@ -30,7 +30,7 @@ final class TestConnection {
             before: node, policy: policy, reception: reception,
             writeTerms: { WriteTerms(owners: 3, timeout: 1) }, groups: groups, metrics: metrics)
         api = RedisAPI(
-            service: isOfAnotherProgram ? node : GatedService(gate), configuration: configuration, connections: budget,
+            service: GatedService(gate), configuration: configuration, connections: budget,
             wallClock: { node.wall }, tracer: tracer,
             observer: observer)
         try api.serve(channel)

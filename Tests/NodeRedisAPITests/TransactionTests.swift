@@ -177,7 +177,7 @@ extension RedisAPIConfiguration {
         connection.send("WATCH a")
         node.isHolding = true
         connection.send("GET a", "UNWATCH", "GET b")
-        #expect(node.held.map { Request($0.request)?.options.sloppy } == [false, true])
+        #expect(node.held.map { $0.request.options.sloppy } == [false, true])
     }
 
     @Test(arguments: ["1 k", "0"])

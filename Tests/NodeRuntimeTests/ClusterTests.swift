@@ -57,13 +57,13 @@ final class LocalCluster: Sendable {
 }
 
 extension NodeServer {
-    func serve(_ request: Request) async -> Response {
+    func serve(_ request: KeyRequest) async -> KeyResponse {
         await withCheckedContinuation { done in
-            service.serve(request) { done.resume(returning: $0) }
+            service.perform(request, via: .embedded) { done.resume(returning: $0) }
         }
     }
 
-    func put(_ key: String, _ value: String, options: RequestOptions = RequestOptions()) async -> Response {
+    func put(_ key: String, _ value: String, options: RequestOptions = RequestOptions()) async -> KeyResponse {
         await serve(
             .put(
                 PutRequest(

@@ -69,9 +69,9 @@ struct DurabilityTests {
             let began = ContinuousClock.now
             for _ in 0..<40 {
                 var payload = ByteBuffer()
-                Request.get(GetRequest(key: ByteBuffer(string: "key"))).encode(into: &payload)
+                KeyRequest.get(GetRequest(key: ByteBuffer(string: "key"))).encode(into: &payload)
                 payload = try await client.call(.request, payload: payload, timeout: .seconds(20)).payload
-                guard case .found = try Response(decoding: &payload) else {
+                guard case .found = try KeyResponse(decoding: &payload) else {
                     Issue.record("the value was not found")
                     return
                 }

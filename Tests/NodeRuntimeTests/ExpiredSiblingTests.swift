@@ -29,10 +29,10 @@ struct ExpiredSiblingTests {
         while !Task.isCancelled, node.clusterTime() <= written + 1 { await Task.yield() }
         let lasting = Sibling.Content.value(ByteBuffer(string: "lasting"), contentType: "")
         var payload = ByteBuffer()
-        Request.put(PutRequest(key: key, content: lasting, seeing: .seen(CausalContext()), returnsObject: true))
+        KeyRequest.put(PutRequest(key: key, content: lasting, seeing: .seen(CausalContext()), returnsObject: true))
             .encode(into: &payload)
         payload = try await client.call(.request, payload: payload, timeout: .seconds(10)).payload
-        guard case .written(_, let object?) = try Response(decoding: &payload) else {
+        guard case .written(_, let object?) = try KeyResponse(decoding: &payload) else {
             Issue.record("no object")
             return
         }

@@ -12,7 +12,7 @@ import WireFormat
 
 @Suite("A node that is stopped under load", .serialized, .timeLimit(.minutes(1)))
 struct FarewellTests {
-    private static func put(_ key: String, _ options: RequestOptions = RequestOptions()) -> Request {
+    private static func put(_ key: String, _ options: RequestOptions = RequestOptions()) -> KeyRequest {
         let content = Sibling.Content.value(ByteBuffer(string: "value"), contentType: "")
         return .put(
             PutRequest(key: ByteBuffer(string: key), content: content, seeing: .seen(CausalContext()), options: options)
@@ -63,7 +63,7 @@ struct FarewellTests {
                 on: MultiThreadedEventLoopGroup.singleton.next())
         }
         let client = try await connect()
-        @Sendable func call(_ request: Request) async throws {
+        @Sendable func call(_ request: KeyRequest) async throws {
             var payload = ByteBuffer()
             request.encode(into: &payload)
             _ = try await client.call(.request, payload: payload, timeout: .seconds(50))
@@ -91,20 +91,20 @@ struct FarewellTests {
         let hello = try Hello(role: .client, clusterName: "", features: [.extensions, .farewell])
         let client = try await RPCClientConnection.connect(
             to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
-        @Sendable func refusal(of request: Request) async throws -> KeyFailure? {
+        @Sendable func refusal(of request: KeyRequest) async throws -> RequestFailure? {
             var payload = ByteBuffer()
             request.encode(into: &payload)
             let frame = try await client.call(.request, payload: payload, timeout: .seconds(50))
             guard frame.flags.contains(.failure) else { return nil }
             payload = frame.payload
-            return try KeyFailure(decoding: &payload)
+            return try RequestFailure(decoding: &payload)
         }
         async let begun = refusal(of: Self.put("key", Self.needsAll))
         let ownCopy = RequestOptions(read: .one)
         // Nothing reports that the node has begun the write, but its own copy shows it.
         while await node.get("key", options: ownCopy) == nil { try await Task.sleep(for: .milliseconds(5)) }
         async let stopped: Void = node.stop(grace: .seconds(50), refusingFor: .seconds(50))
-        let get = Request.get(GetRequest(key: ByteBuffer(string: "key"), options: ownCopy))
+        let get = KeyRequest.get(GetRequest(key: ByteBuffer(string: "key"), options: ownCopy))
         do {
             defer { release() }
             // The stop runs in another task, and only a refusal shows that it has begun.
@@ -153,7 +153,7 @@ struct FarewellTests {
             role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore",
             features: reads ? [.extensions, .farewell] : .extensions)
         var ids = responses(of: cluster.nodes[0], to: hello) {
-            _ = $0.send(kind: .replica, requestID: 2, ReplicaRequest.time.encode)
+            _ = $0.send(kind: .replica, requestID: 2, PeerRequest.time.encode)
         }
         #expect(await ids.next() == 2)
         await cluster.stop()

@@ -40,7 +40,7 @@ extension RPCClientConnection {
         return failure
     }
 
-    fileprivate func failure(_ request: Request) async throws -> RequestFailure? {
+    fileprivate func failure(_ request: KeyRequest) async throws -> RequestFailure? {
         var payload = ByteBuffer()
         request.encode(into: &payload)
         return try await failure(.request, payload)
@@ -50,14 +50,14 @@ extension RPCClientConnection {
 @Suite("Requests that cannot be served", .serialized, .timeLimit(.minutes(1)))
 struct InboundTests {
     private func expect(
-        _ expected: RequestFailure?, _ request: Request, _ client: RPCClientConnection,
+        _ expected: RequestFailure?, _ request: KeyRequest, _ client: RPCClientConnection,
         sourceLocation: SourceLocation = #_sourceLocation
     ) async throws {
         let failure = try await client.failure(request)
         #expect(failure == expected, sourceLocation: sourceLocation)
     }
 
-    private let get = Request.get(GetRequest(key: ByteBuffer(string: "key")))
+    private let get = KeyRequest.get(GetRequest(key: ByteBuffer(string: "key")))
 
     @Test(
         "A malformed message, or one that clients may not send, gets a failure as its response, and the connection stays open",
@@ -85,7 +85,7 @@ struct InboundTests {
         let put = PutRequest(key: ByteBuffer(string: "key"), content: .value(ByteBuffer(string: "x"), contentType: ""))
         var bytes = ByteBuffer()
         bytes.writeFrame(FrameHeader(kind: .hello, requestID: 0)) { hello.encode(into: &$0) }
-        bytes.writeFrame(FrameHeader(kind: .request, requestID: 1)) { Request.put(put).encode(into: &$0) }
+        bytes.writeFrame(FrameHeader(kind: .request, requestID: 1)) { KeyRequest.put(put).encode(into: &$0) }
         // An invalid frame length.
         bytes.writeRepeatingByte(0xff, count: 4)
         let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
@@ -107,7 +107,7 @@ struct InboundTests {
                 key: ByteBuffer(string: "key"), content: .value(ByteBuffer(string: "x"), contentType: ""))
             var bytes = ByteBuffer()
             bytes.writeFrame(FrameHeader(kind: .hello, requestID: 0)) { hello.encode(into: &$0) }
-            bytes.writeFrame(FrameHeader(kind: .request, requestID: 1)) { Request.put(put).encode(into: &$0) }
+            bytes.writeFrame(FrameHeader(kind: .request, requestID: 1)) { KeyRequest.put(put).encode(into: &$0) }
             bytes.writeFrameHeader(FrameHeader(kind: .group, requestID: 2), payloadByteCount: 60 << 20)
             let channel = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
                 .connect(host: node.endpoint.host, port: node.endpoint.port).get()
@@ -214,7 +214,7 @@ struct InboundTests {
             var payload = ByteBuffer()
             get.encode(into: &payload)
             payload = try await client.call(.request, payload: payload, timeout: .seconds(10)).payload
-            guard case .found(let object) = try Response(decoding: &payload) else {
+            guard case .found(let object) = try KeyResponse(decoding: &payload) else {
                 Issue.record("the object has a context, and must be found")
                 return
             }

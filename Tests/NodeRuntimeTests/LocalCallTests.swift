@@ -9,21 +9,21 @@ import Testing
 
 /// Callers that are on the event loop of a shard already.
 @Suite(.timeLimit(.minutes(1))) struct LocalCallTests {
-    private static func get(_ key: String) -> Request { .get(GetRequest(key: ByteBuffer(string: key))) }
+    private static func get(_ key: String) -> KeyRequest { .get(GetRequest(key: ByteBuffer(string: key))) }
 
     @Test func `a completion can send the next request, thousands of times`() async throws {
         let cluster = try await LocalCluster(1)
         let node = cluster.nodes[0]
-        let (responses, report) = AsyncStream.makeStream(of: Response.self)
+        let (responses, report) = AsyncStream.makeStream(of: KeyResponse.self)
         @Sendable func ask(_ left: Int) {
             // An empty key fails without the store.
-            node.service.serve(Self.get(left.isMultiple(of: 100) ? "key" : "")) { response in
+            node.service.perform(Self.get(left.isMultiple(of: 100) ? "key" : ""), via: .embedded) { response in
                 report.yield(response)
                 if left > 1 { ask(left - 1) } else { report.finish() }
             }
         }
         node.group.next().execute { ask(5000) }
-        let all = await responses.reduce(into: [Response]()) { $0.append($1) }
+        let all = await responses.reduce(into: [KeyResponse]()) { $0.append($1) }
         #expect(all.count == 5000 && all.count { $0 == .absent } == 50)
         await cluster.stop()
     }
@@ -32,9 +32,11 @@ import Testing
         let cluster = try await LocalCluster(1)
         let node = cluster.nodes[0]
         for number in stride(from: 0, to: 100, by: 3) { _ = await node.put("\(number)", "value") }
-        let (responses, report) = AsyncStream.makeStream(of: (Int, Response).self)
+        let (responses, report) = AsyncStream.makeStream(of: (Int, KeyResponse).self)
         node.group.next().execute {
-            for number in 0..<100 { node.service.serve(Self.get("\(number)")) { report.yield((number, $0)) } }
+            for number in 0..<100 {
+                node.service.perform(Self.get("\(number)"), via: .embedded) { report.yield((number, $0)) }
+            }
         }
         for await (number, response) in responses.prefix(100) {
             #expect((response == .absent) == !number.isMultiple(of: 3), "\(number)")
@@ -48,7 +50,7 @@ import Testing
         try await shard.stop().get()
         let response = await withCheckedContinuation { done in
             shard.eventLoop.execute {
-                shard.serve(KeyRequest(Self.get("key")), via: .embedded) { done.resume(returning: $0) }
+                shard.serve(Self.get("key"), via: .embedded) { done.resume(returning: $0) }
             }
         }
         #expect(response == .failed(.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)))

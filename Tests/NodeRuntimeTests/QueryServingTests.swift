@@ -21,7 +21,7 @@ extension RPCClientConnection {
         let frame = try await call(.keys, payload: payload, timeout: .seconds(60))
         payload = frame.payload
         return try frame.flags.contains(.failure)
-            ? .failed(KeyFailure(decoding: &payload)) : QueryAnswer(decoding: &payload)
+            ? .failed(RequestFailure(decoding: &payload)) : QueryAnswer(decoding: &payload)
     }
 
     /// Returns a request that waits for the next change of any key.
@@ -47,11 +47,11 @@ extension NodeServer {
 
     /// Publishes messages of a size in one turn of the event loop, so that no member can answer in between.
     fileprivate func publish(_ count: Int, ofSize size: Int, for audience: ChannelMessage.Audience = .shared) async
-        -> [Result<Int, KeyFailure>]
+        -> [Result<Int, RequestFailure>]
     {
         let message = ChannelMessage(
             channel: ByteBuffer(string: "c"), payload: ByteBuffer(repeating: 1, count: size), for: audience)
-        let (results, report) = AsyncStream.makeStream(of: Result<Int, KeyFailure>.self)
+        let (results, report) = AsyncStream.makeStream(of: Result<Int, RequestFailure>.self)
         server.control.eventLoop.execute { [gate] in
             for _ in 0..<count {
                 try? gate.publish(message, in: RequestContext(via: .redis)) { report.yield($0) }

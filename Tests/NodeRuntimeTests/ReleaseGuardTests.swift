@@ -65,8 +65,8 @@ struct ReleaseGuardTests {
         let earlier: ProtocolFeatures = [.extensions, .registers]
         for seed in cluster.nodes { #expect(try await inquire(at: seed, features: earlier).isConfirmed) }
         let page = PutRequest(key: ClosedKeys.start(of: .page, at: 1), content: .value(ByteBuffer(), contentType: ""))
-        let response: Response = await withCheckedContinuation { done in
-            cluster.nodes[0].gate.node.serve(.put(page), via: .embedded) { done.resume(returning: $0) }
+        let response: KeyResponse = await withCheckedContinuation { done in
+            cluster.nodes[0].gate.node.perform(.put(page), via: .embedded) { done.resume(returning: $0) }
         }
         try #require(cluster.nodes.count { $0.server.control.storage.reader.hasGroups } == 1, "\(response)")
         for seed in cluster.nodes {

@@ -57,7 +57,7 @@ import Testing
             server.quarantine(QuarantineRequest(action: .restore)) { _ in done.resume() }
         }
         let response = await withCheckedContinuation { done in
-            server.serve(.get(GetRequest(key: key))) { done.resume(returning: $0) }
+            server.perform(.get(GetRequest(key: key)), via: .embedded) { done.resume(returning: $0) }
         }
         await cluster.stop()
         guard case .found(let restored) = response else {

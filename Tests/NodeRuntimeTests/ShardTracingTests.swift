@@ -75,18 +75,27 @@ import WireFormat
 
     @Test func `the repairs of a get belong to its trace`() throws {
         var shard = try TracedShard()
-        shard.serve(.get(GetRequest(key: shard.key)))
-        shard.receive(.loaded(try #require(shard.stored.last), .success(nil)))
+        shard.serve(.get(GetRequest(key: shard.key, options: RequestOptions(read: .one))))
         try shard.answer(.copy(written.object), from: "b")
+        shard.receive(.loaded(try #require(shard.stored.last), .success(nil)))
         try shard.answer(.copy(nil), from: "c")
         try shard.answer(.stored(durable: true), from: "c")
         shard.wait(.seconds(1))
         #expect(
             shard.spans == [
-                "storage.read absent", "replica.read b found", "get found", "replica.read c absent",
+                "replica.read b found", "get found", "storage.read absent", "replica.read c absent",
                 "storage.repair queued", "replica.repair c stored",
             ])
         #expect(shard.isAtRest)
+    }
+
+    @Test func `the write-back of a get belongs to its trace, and precedes its response`() throws {
+        var shard = try TracedShard()
+        shard.serve(.get(GetRequest(key: shard.key)))
+        shard.receive(.loaded(try #require(shard.stored.last), .success(nil)))
+        try shard.answer(.copy(written.object), from: "b")
+        shard.receive(.committed(try #require(shard.stored.last), nil))
+        #expect(shard.spans == ["storage.read absent", "replica.read b found", "storage.write stored", "get found"])
     }
 
     @Test func `a member of release 0.1 does not get the trace context`() throws {

@@ -297,8 +297,8 @@ struct StorageRunnerTests {
             return
         }
         fileSystem.gate.shut()
-        let (responses, report) = AsyncStream.makeStream(of: Response.self)
-        node.service.serve(.get(GetRequest(key: ByteBuffer(string: "key")))) { report.yield($0) }
+        let (responses, report) = AsyncStream.makeStream(of: KeyResponse.self)
+        node.service.perform(.get(GetRequest(key: ByteBuffer(string: "key"))), via: .embedded) { report.yield($0) }
         fileSystem.gate.waitForThread()
         #expect(await node.serve(.get(GetRequest(key: ByteBuffer(string: "nothing")))) == .absent)
         fileSystem.gate.open()

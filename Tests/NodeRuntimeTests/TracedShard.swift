@@ -86,7 +86,7 @@ struct TracedShard {
     mutating func receive(_ event: RequestEvent) {
         var effects = Effects<RequestEffect>()
         tracing.note(event)
-        machine.handle(event, at: now, into: &effects)
+        machine.receive(event, at: now, into: &effects)
         carryOut(effects.takeAll())
     }
 
@@ -94,7 +94,7 @@ struct TracedShard {
         // The tracing reads the real clock, so the shard's must not be behind it.
         now = max(now, Clock.now()).advanced(by: duration)
         var effects = Effects<RequestEffect>()
-        machine.handleAlarms(at: now, into: &effects)
+        machine.expire(at: now, into: &effects)
         carryOut(effects.takeAll())
         tracing.sweep(at: now, of: machine)
     }

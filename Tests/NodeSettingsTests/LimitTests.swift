@@ -293,9 +293,9 @@ import Testing
 
     @Test func `reads and writes are local each by its own setting`() throws {
         let reading = try load(["read": ["local"], "write": ["all"]]).server
-        #expect(reading.readsLocally && !reading.writesLocally && reading.write == .all)
+        #expect(reading.read == .local && reading.write == .all)
         let writing = try load(["write": ["local"]]).server
-        #expect(!writing.readsLocally && writing.writesLocally)
+        #expect(writing.read == .quorum && writing.write == .local)
     }
 
     @Test func `there are at most 64 seeds`() throws {

@@ -35,7 +35,7 @@ import Testing
                 .run(on: &state, within: .seconds(600)) { _, _ in .null }
         }
         #expect(try run(2).allSatisfy { $0.heldByteCount > 2_000_000 })
-        #expect(throws: KeyFailure.self) { try run(20).count }
+        #expect(throws: RequestFailure.self) { try run(20).count }
     }
 
     @Test(arguments: [("*", "b"), ("*[", "]")])

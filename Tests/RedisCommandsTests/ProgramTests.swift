@@ -11,9 +11,9 @@ import Testing
     /// Runs commands, and in place of `script` one that returns the value.
     private func run(
         _ lines: [String], within limit: Duration = .seconds(600), on state: inout ProgramState
-    ) -> Result<[Reply], KeyFailure> {
+    ) -> Result<[Reply], RequestFailure> {
         let program = Program(lines.map { $0 == "script" ? .script(Self.script) : .command(arguments($0)) })
-        return Result { () throws(KeyFailure) in
+        return Result { () throws(RequestFailure) in
             try program.run(on: &state, within: limit) { _, context in
                 ValueCommand.named("get")?.run(arguments("GET k"), on: context.value) ?? .null
             }

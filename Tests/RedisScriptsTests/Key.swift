@@ -22,7 +22,7 @@ final class Key {
     /// Runs a script in a batch of its own. As a proposer does, it keeps no change if that throws.
     @discardableResult
     func eval(_ source: String, _ arguments: String..., keys: [String] = ["k"], isReadOnly: Bool = false)
-        throws(KeyFailure) -> Reply
+        throws(RequestFailure) -> Reply
     {
         var state = ProgramState(value, wall: 1_700_000_000_123, valueByteLimit: 1 << 20)
         let script = script(source, keys: keys, arguments: arguments, isReadOnly: isReadOnly)

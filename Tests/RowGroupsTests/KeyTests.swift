@@ -33,7 +33,7 @@ import Testing
     }
 
     @Test func `the reason for an uncertain write does not speak of its outcome`() {
-        let failure = GroupFailure(.full, KeyFailure.full("disk", outcome: .notApplied).description)
+        let failure = GroupFailure(.full, RequestFailure.full("disk", outcome: .notApplied).description)
         #expect(keys.result(of: .failed(.full("disk", outcome: .unknown))) == .failed(failure, isCertain: false))
     }
 }

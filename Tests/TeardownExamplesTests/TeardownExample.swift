@@ -47,7 +47,7 @@ struct TeardownExample {
         struct MyClient: SystemClient {
             let server: MyConnection
 
-            func respond(to request: Request) async -> Response? {
+            func respond(to request: SystemRequest) async -> SystemResponse? {
                 switch request {
                 case .get(let get):
                     guard let reply = await server.get(get.key) else { return nil }  // the connection broke

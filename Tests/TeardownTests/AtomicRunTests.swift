@@ -11,7 +11,7 @@ import Testing
 /// Runs with atomic operations, against a node that applies one at a time and may make a mistake.
 @Suite struct AtomicRunTests {
     private static let second: Int64 = 1_000_000_000
-    private static let refusal = Response.failed(
+    private static let refusal = KeyResponse.failed(
         .unavailable(required: 2, available: 1, missing: [], outcome: .notApplied))
 
     private typealias Events = [(time: Int64, event: RunEvent)]
@@ -25,7 +25,7 @@ import Testing
             (objects, epoch) = ([:], epoch + 1)
         }
 
-        func serve(_ request: KeyRequest, at time: Int64) -> Response {
+        func serve(_ request: KeyRequest, at time: Int64) -> KeyResponse {
             var operation = AtomicOperation(.none)
             if case .put(let put) = request {
                 operation = AtomicOperation(.set(ByteBuffer(), contentType: "", .at(milliseconds: 1)))
@@ -39,14 +39,14 @@ import Testing
                 timestamp: .zero, wall: UInt64(time / 1_000_000), limits: SiblingLimits())
             let response = evaluation.apply(operation)
             objects[request.key] = evaluation.object
-            return Response(response)
+            return response
         }
     }
 
     /// Returns a run whose faults last from second 1 to second 16. With an odd seed, nodes never trust their disks.
     private static func run(
         seed: UInt64 = 2, _ events: Events = [],
-        serve: @escaping (Node, KeyRequest, Int64) -> Response = { $0.serve($1, at: $2) }
+        serve: @escaping (Node, KeyRequest, Int64) -> KeyResponse = { $0.serve($1, at: $2) }
     ) -> ModelRun {
         var options = RunOptions(seed: seed)
         (options.seconds, options.isAtomic) = (15, true)
@@ -114,7 +114,7 @@ import Testing
     }
 
     @Test func `failures after the faults, and those that a correct request cannot meet, are found`() {
-        func broken(by response: Response, _ seconds: Range<Int64>) -> Invariant? {
+        func broken(by response: KeyResponse, _ seconds: Range<Int64>) -> Invariant? {
             Self.broken(Self.run { seconds.contains($2 / Self.second) ? response : $0.serve($1, at: $2) })
         }
         #expect(broken(by: Self.refusal, 0..<26) == nil)

@@ -12,7 +12,7 @@ import Testing
 private final class PlainStore: ClusterUnderTest {
     enum Event {
         case timer(WorkloadTimer)
-        case response(Response, operation: Int)
+        case response(KeyResponse, operation: Int)
         case arrival(KeyRequest, operation: Int)
     }
 
@@ -54,7 +54,7 @@ private final class PlainStore: ClusterUnderTest {
         return nil
     }
 
-    private func respond(to request: KeyRequest) -> Response {
+    private func respond(to request: KeyRequest) -> KeyResponse {
         switch request {
         case .atomic:
             return .failed(.invalid("not a plain request"))

@@ -16,7 +16,8 @@ import Testing
     }
 
     private func run(
-        respond: @escaping (Response, Int, Int64) -> (Response, delay: Int64)? = { response, _, _ in (response, 0) }
+        respond: @escaping (KeyResponse, Int, Int64) -> (KeyResponse, delay: Int64)? = { response, _, _ in (response, 0)
+        }
     ) throws -> RunVerdict {
         var options = RunOptions(seed: 9)
         options.seconds = 5

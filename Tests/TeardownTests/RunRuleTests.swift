@@ -8,16 +8,16 @@ import Testing
 /// Each rule of runs is broken by a run, and holds in one that nearly breaks it.
 @Suite struct RunRuleTests {
     private static let second: Int64 = 1_000_000_000
-    private static let unavailable = Response.failed(
+    private static let unavailable = KeyResponse.failed(
         .unavailable(required: 2, available: 1, missing: [], outcome: .unknown))
 
-    private typealias Reply = (Response, delay: Int64)
+    private typealias Reply = (KeyResponse, delay: Int64)
 
     /// Runs a cluster whose load lasts from second 1 to second 11.
     private static func judge(
         uses: Set<KeyUse> = Set(KeyUse.allCases), plan: [PlannedFault] = [],
         _ events: [(time: Int64, event: RunEvent)] = [],
-        respond: @escaping (Response, Int, Int64) -> Reply? = { response, _, _ in (response, 0) }
+        respond: @escaping (KeyResponse, Int, Int64) -> Reply? = { response, _, _ in (response, 0) }
     ) -> RunJudge {
         var options = RunOptions(seed: 5)
         options.seconds = 10

@@ -36,7 +36,7 @@ struct ShellSystem: SystemUnderTest {
     func unfinishedWork(of hosts: [TestHost]) async -> String? { nil }
 
     private struct NoClient: SystemClient {
-        func respond(to request: Request) async -> Response? { .failed(.busy(retryAfterMilliseconds: 0)) }
+        func respond(to request: SystemRequest) async -> SystemResponse? { .failed(.busy(retryAfterMilliseconds: 0)) }
         func close() async {}
     }
 }

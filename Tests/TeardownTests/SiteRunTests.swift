@@ -15,7 +15,7 @@ import Testing
         (options.sites, options.nodes, options.seconds) = (layout, 6, 5)
     }
 
-    private func judge(uses: Set<KeyUse>, _ change: @escaping (Response) -> Response = { $0 }) -> RunJudge {
+    private func judge(uses: Set<KeyUse>, _ change: @escaping (KeyResponse) -> KeyResponse = { $0 }) -> RunJudge {
         var run = ModelRun(options, uses: uses)
         run.respond = { response, _, _ in (change(response), 100_000_000) }
         return run.run()
@@ -75,11 +75,11 @@ import Testing
     }
 
     @Test func `requests are local by name or by default, and the final reads ask all owners`() {
-        func level(_ read: QuorumSize, sloppy: Bool) -> QuorumLevel? {
+        func level(_ read: QuorumSize, sloppy: Bool) -> QuorumSize? {
             let options = RequestOptions(read: read, sloppy: sloppy)
-            return layout.localize(.get(GetRequest(key: ByteBuffer(string: "a"), options: options))).options.readLevel
+            return layout.localize(.get(GetRequest(key: ByteBuffer(string: "a"), options: options))).options.read
         }
         #expect(level(.one, sloppy: true) == nil && level(.one, sloppy: false) == .local)
-        #expect(level(.all, sloppy: false) == .size(.all))
+        #expect(level(.all, sloppy: false) == .all)
     }
 }

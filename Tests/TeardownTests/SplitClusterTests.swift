@@ -61,12 +61,13 @@ struct SplitClusterTests {
     /// Asks for a lock until the node says who has it.
     private static func holder(of key: String, _ node: Int, _ nodes: [any SystemClient]) async throws -> Int {
         while true {
-            switch await nodes[node].respond(to: lock(key, for: node, seconds: 2)) {
+            switch await nodes[node].send(lock(key, for: node, seconds: 2)) {
             case .written:
                 return node
-            case .found(let object):
-                guard case .value(let bytes, _) = object.siblings.first?.content else { return -1 }
+            case .returned(let bytes, _, nil):
                 return try #require(Int(String(buffer: bytes)))
+            case .found, .returned:
+                return -1
             case nil, .absent, .failed:
                 try await Task.sleep(for: .milliseconds(100))
             }
@@ -78,7 +79,7 @@ struct SplitClusterTests {
         // Until the node notices that the others are gone, requests time out.
         for seconds: Int64 in [1, 60] {
             while true {
-                let response = await nodes[node].respond(to: lock(keys.lock, for: node, seconds: seconds))
+                let response = await nodes[node].send(lock(keys.lock, for: node, seconds: seconds))
                 if case .failed(.unavailable(_, _, _, .notApplied)) = response { break }
                 guard seconds == 1, case .failed = response else {
                     Issue.record("node \(node) answers \(String(describing: response)) for \(keys.lock)")
@@ -96,11 +97,11 @@ struct SplitClusterTests {
         }
     }
 
-    private static func lock(_ key: String, for node: Int, seconds: Int64) -> Request {
+    private static func lock(_ key: String, for node: Int, seconds: Int64) -> KeyRequest {
         let operation = AtomicOperation(
             .set(ByteBuffer(string: "\(node)"), contentType: "", .never), if: .absent, returning: .oldValue)
         let command = AtomicCommand(operation, on: ByteBuffer(string: key), timeout: seconds * 1_000_000_000)
-        return .put(PutRequest(.atomic(command)))
+        return .atomic(command)
     }
 
     /// Returns keys with none, one and two of their owners on the small side, as far as the ring has them.

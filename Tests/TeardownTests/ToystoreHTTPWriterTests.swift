@@ -19,7 +19,7 @@ import Testing
     }
 
     /// The response to a write that was applied, with this context.
-    private static func response(_ context: CausalContext?, to put: PutRequest) -> Response {
+    private static func response(_ context: CausalContext?, to put: PutRequest) -> SystemResponse {
         var head = HTTPResponseHead(version: .http1_1, status: .noContent)
         if let context {
             head.headers.add(name: "X-Toystore-Context", value: ContextToken(context, key: key).text)
@@ -37,7 +37,7 @@ import Testing
             (.seen(Self.context(1, 3, 4)), Self.context(1, 2, 3, 4), 2),
         ]
         for (seeing, returned, counter) in cases {
-            let expected = Response.written(dot: Dot(actor: Self.actor, counter: counter), object: nil)
+            let expected = SystemResponse.written(dot: Dot(actor: Self.actor, counter: counter), object: nil)
             #expect(Self.response(returned, to: Self.put(seeing)) == expected)
         }
     }
@@ -53,7 +53,7 @@ import Testing
     }
 
     @Test func `a problem becomes the failure that the node had`() {
-        func failure(_ members: String) -> Response {
+        func failure(_ members: String) -> SystemResponse {
             let head = HTTPResponseHead(version: .http1_1, status: .serviceUnavailable)
             let body = ByteBuffer(string: "{\"type\":\"urn:toystore:\(members),\"detail\":\"why\"}")
             return ToystoreHTTPWriter.response(head, body, to: Self.put())

@@ -29,11 +29,11 @@ struct ExpiryTests {
             let client = try await RPCClientConnection.connect(
                 to: nodes[0].server.endpoint, with: PeerDialer(as: Hello(role: .client, clusterName: "toystore")),
                 on: MultiThreadedEventLoopGroup.singleton.next())
-            let response = try await readAcrossExpiry(at: nodes) { () async throws -> Response in
+            let response = try await readAcrossExpiry(at: nodes) { () async throws -> KeyResponse in
                 var payload = ByteBuffer()
-                Request.get(Self.get).encode(into: &payload)
+                KeyRequest.get(Self.get).encode(into: &payload)
                 payload = try await client.call(.request, payload: payload, timeout: .seconds(60)).payload
-                return try Response(decoding: &payload)
+                return try KeyResponse(decoding: &payload)
             }
             await client.close()
             let object: Object? = if case .found(let object) = response { object } else { nil }

@@ -8,7 +8,7 @@ import WireFormat
 @Suite struct TraceCarrierTests {
     @Test func `the question for unseen writes is an empty field between the generation and the trace`() throws {
         var view = PlacementView(epoch: .zero, fingerprint: 1)
-        func request() -> ReplicaRequest {
+        func request() -> PeerRequest {
             .store(key: ByteBuffer(string: "k"), object: Object(), purpose: .write(view), generation: ReapGeneration(2))
         }
         var (without, bytes) = (ByteBuffer(), ByteBuffer())
@@ -17,10 +17,10 @@ import WireFormat
         request().encode(into: &bytes)
         #expect(Array(bytes.readableBytesView) == Array(without.readableBytesView) + [19, 0, 0])
         carrier.encodeField(into: &bytes)
-        #expect(try ReplicaRequest(decoding: &bytes) == request())
+        #expect(try PeerRequest(decoding: &bytes) == request())
     }
 
-    private let get = Request.get(GetRequest(key: ByteBuffer(string: "k")))
+    private let get = KeyRequest.get(GetRequest(key: ByteBuffer(string: "k")))
 
     private var carrier: TraceCarrier {
         var carrier = TraceCarrier()
@@ -35,7 +35,7 @@ import WireFormat
         get.encode(into: &buffer)
         buffer.writeBytes(field)
         var trace: TraceCarrier?
-        #expect(try Request(decoding: &buffer, trace: &trace) == get)
+        #expect(try KeyRequest(decoding: &buffer, trace: &trace) == get)
         return trace
     }
 
@@ -57,16 +57,16 @@ import WireFormat
     }
 
     @Test func `the field follows the generation of a request to a replica, and a reader may skip it`() throws {
-        let request = ReplicaRequest.store(
+        let request = PeerRequest.store(
             key: ByteBuffer(string: "k"), object: Object(), purpose: .repair, generation: ReapGeneration(7))
         var buffer = ByteBuffer()
         request.encode(into: &buffer)
         carrier.encodeField(into: &buffer)
         var copy = buffer
         var trace: TraceCarrier?
-        #expect(try ReplicaRequest(decoding: &buffer, trace: &trace) == request)
+        #expect(try PeerRequest(decoding: &buffer, trace: &trace) == request)
         #expect(trace == carrier)
-        #expect(try ReplicaRequest(decoding: &copy) == request)
+        #expect(try PeerRequest(decoding: &copy) == request)
     }
 
     @Test func `fields beyond the limits are left out, so that every carrier can be decoded`() throws {

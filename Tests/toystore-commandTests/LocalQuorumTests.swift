@@ -19,8 +19,8 @@ import WireFormat
             #expect(output.status == .success, "\(output.complaint)")
             quorums = node.requests.map {
                 switch $0 {
-                case .get(let get): "R \(get.options.readLevel?.description ?? "default")"
-                case .put(let put): "W \(put.options.writeLevel?.description ?? "default")"
+                case .get(let get): "R \(get.options.read?.description ?? "default")"
+                case .put(let put): "W \(put.options.write?.description ?? "default")"
                 case .atomic: "atomic"
                 }
             }

@@ -149,7 +149,7 @@ final class StoringNode: Sendable {
             arguments, input: input, terminal: terminal, answers: answers, environment: ["TOYSTORE_NODE": address])
     }
 
-    private func serve(_ request: KeyRequest) -> Response {
+    private func serve(_ request: KeyRequest) -> KeyResponse {
         asked.withLock { $0.append(request) }
         if let failure = refusal.withLock({ $0 }) { return .failed(failure) }
         switch request {

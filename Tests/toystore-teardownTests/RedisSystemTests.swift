@@ -43,7 +43,7 @@ import Testing
         let client = RedisSystem().client(of: host)
         let key = ByteBuffer(string: "unread-0")
         let value = ByteBuffer(string: "unread-0 write 0 of client 0")
-        let unavailable = Response.failed(
+        let unavailable = SystemResponse.failed(
             .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied))
         #expect(await client.respond(to: .get(GetRequest(key: key))) == unavailable)
         let put = PutRequest(key: key, content: .value(value, contentType: "text/plain"))

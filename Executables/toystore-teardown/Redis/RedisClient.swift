@@ -31,7 +31,7 @@ struct RedisClient: SystemClient {
     }
 
     /// Always returns a response: if there is none, the primary may be silent, and not the node of this client.
-    func respond(to request: Request) async -> Response? {
+    func respond(to request: SystemRequest) async -> SystemResponse? {
         let timeout = request.options.timeout ?? RequestOptions.standardTimeout.nanoseconds
         let deadline = NIODeadline.now() + .nanoseconds(timeout)
         do throws(RedisConnections.Failure) {
@@ -49,7 +49,9 @@ struct RedisClient: SystemClient {
 
     // MARK: - Requests
 
-    private func read(_ get: GetRequest, by deadline: NIODeadline) async throws(RedisConnections.Failure) -> Response {
+    private func read(_ get: GetRequest, by deadline: NIODeadline) async throws(RedisConnections.Failure)
+        -> SystemResponse
+    {
         let command = [ByteBuffer(string: "GET"), get.key]
         var answering = get.options.sloppy || trustsReplicas ? place : try await primary(by: deadline)
         var reply = try await connections.replies(to: [command], from: answering, by: deadline)[0]
@@ -75,7 +77,9 @@ struct RedisClient: SystemClient {
         return 1
         """
 
-    private func write(_ put: PutRequest, by deadline: NIODeadline) async throws(RedisConnections.Failure) -> Response {
+    private func write(_ put: PutRequest, by deadline: NIODeadline) async throws(RedisConnections.Failure)
+        -> SystemResponse
+    {
         guard case .value(let value, _) = put.content, let dot = PlainRegister.dot(of: value, at: put.key),
             put.precondition == .none, put.expiry == .never
         else {

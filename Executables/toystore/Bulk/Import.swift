@@ -51,7 +51,7 @@ struct Import: Verb {
     @Option(
         name: .customLong("w"), help: ArgumentHelp("Replicas that must acknowledge, or local.", valueName: "replicas"),
         transform: Parse.level)
-    var write: QuorumLevel?
+    var write: QuorumSize?
     @Option(
         help: ArgumentHelp("Fill this database of the atomic Redis port instead.", valueName: "number"),
         transform: AtomicDatabase.parse)
@@ -106,7 +106,7 @@ struct Import: Verb {
         var report = ImportReport()
         defer { warn(of: reader.unknownFields, on: console) }
         try await cluster.withBulkClient(on: console) { (bulk) async throws(CommandFailure) in
-            var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(writeLevel: write)) {
+            var run = ImportRun(bulk: bulk, replaces: replace, options: RequestOptions(write: write)) {
                 (puts, purpose) async throws(CommandFailure) in
                 try await cluster.withMembers(on: console, to: purpose) { try await $0.merge(puts, to: purpose) }
             }

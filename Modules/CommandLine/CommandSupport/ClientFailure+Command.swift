@@ -11,8 +11,10 @@ extension ClientFailure {
         switch self {
         case _ where isDenied: .denied
         case .failed(.preconditionFailed): .no
-        case _ where code == .lacksKeyQueries || code == .timeIsDisputed: .cannotServe
-        case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .tooLarge, .invalid: .usage
+        case .failed(.unsupported(.keyQueries, _)), .failed(.timeIsDisputed): .cannotServe
+        case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .failed(.unsupported),
+            .failed(.valueIsStructured), .tooLarge, .invalid:
+            .usage
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy, .cancelled, .closed: .cannotServe
         }
     }
@@ -20,7 +22,7 @@ extension ClientFailure {
     /// What the user can do about it.
     package var advice: String {
         switch self {
-        case .failed where isDenied:
+        case .failed(.denied):
             "Use a token that allows it, or --secret-file."
         case _ where isDenied:
             "Give --secret-file, or --tls-ca and a valid token in --token-file or TOYSTORE_TOKEN."
@@ -40,7 +42,7 @@ extension ClientFailure {
             "Make sure that toystore and the nodes are of the same release."
         case .failed(.refused(.query, .invalid("query"))):
             "The node runs an earlier release that lacks this command: upgrade it, or use another --node."
-        case _ where code == .lacksKeyQueries || code == .timeIsDisputed:
+        case .failed(.unsupported(.keyQueries, _)), .failed(.timeIsDisputed):
             "Run toystore status to see the members."
         case .failed(.unavailable):
             "Run toystore status to see which members are missing, or require fewer replicas."
@@ -54,15 +56,12 @@ extension ClientFailure {
             "Store it in parts, or raise --max-value-size on the nodes."
         case .failed(.tooManySiblings):
             "toystore get --all shows the siblings and their context."
-        case .failed(.preconditionFailed), .failed(.invalid), .invalid:
+        case .failed(.preconditionFailed), .failed(.invalid), .failed(.unsupported), .failed(.valueIsStructured),
+            .invalid:
             "See toystore help."
-        case .failed(.storage):
+        case .failed(.storage), .failed(.full):
             "See toystore status, and check the node's log and disk."
         }
-    }
-
-    private var code: KeyFailure.Code? {
-        if case .failed(let failure) = self { KeyFailure(failure).code } else { nil }
     }
 
     package typealias Verdict = (status: ExitStatus, advice: String)
@@ -74,7 +73,7 @@ extension ClientFailure {
         switch self {
         case _ where outcome == .unknown:
             (.unknown, "Read the key with --strict before you repeat the command.")
-        case .failed where code == .lacksAtomicOperations:
+        case .failed(.unsupported(.atomicOperations, _)):
             (.cannotServe, "Run toystore status to see the members.")
         case .failed(.unavailable):
             (.cannotServe, "Run toystore status to see which members are missing.")

@@ -7,7 +7,7 @@ import StateMachines
 package enum Parse {
     /// Parses a number of replicas.
     package static func quorum(_ text: String) throws -> QuorumSize {
-        guard QuorumLevel(text) != .local else {
+        guard QuorumSize(text) != .local else {
             throw ValidationError("only --r and --w can be local. This option then counts the owners of the zone.")
         }
         guard let size = QuorumSize(text) else {
@@ -17,8 +17,8 @@ package enum Parse {
     }
 
     /// Parses R or W.
-    package static func level(_ text: String) throws -> QuorumLevel {
-        guard let level = QuorumLevel(text) else {
+    package static func level(_ text: String) throws -> QuorumSize {
+        guard let level = QuorumSize(text) else {
             throw ValidationError("“\(text)” is not a number of replicas: give 1 to 16, one, quorum, local or all.")
         }
         return level

@@ -14,12 +14,12 @@ package struct RedisImport {
     /// The atomic database that gets the one database of the source.
     private let destination: Int?
     private let replaces: Bool
-    private let write: QuorumLevel?
+    private let write: QuorumSize?
     private let console: Console
     private let report: RedisImportReport
 
     package init(
-        _ options: RedisOptions, into cluster: ConnectionOptions, database: Int?, replacing: Bool, write: QuorumLevel?,
+        _ options: RedisOptions, into cluster: ConnectionOptions, database: Int?, replacing: Bool, write: QuorumSize?,
         on console: Console
     ) {
         (self.options, self.cluster, self.console) = (options, cluster, console)
@@ -132,7 +132,7 @@ package struct RedisImport {
             )
         }
         return SharedTarget(
-            bulk: links.bulk, replaces: replaces, options: RequestOptions(writeLevel: write),
+            bulk: links.bulk, replaces: replaces, options: RequestOptions(write: write),
             fetcher: try server.map { try KeyFetcher(of: $0, on: console) }, report: report)
     }
 

@@ -20,7 +20,7 @@ extension DynamoReply {
     }
 
     /// Creates the reply to a call that a ``WaitingLine`` has refused.
-    package init(refusedByLine failure: KeyFailure) {
+    package init(refusedByLine failure: RequestFailure) {
         self = if case .busy = failure { .overloaded } else { DynamoReply(.stopping) }
     }
 }

@@ -6,9 +6,9 @@ import StateMachines
 package struct PollResult: Sendable {
     package var answers: [NodeID: RedisAnswer]
     /// Why answers are missing, if any are.
-    package var failure: KeyFailure?
+    package var failure: RequestFailure?
 
-    package init(answers: [NodeID: RedisAnswer] = [:], failure: KeyFailure? = nil) {
+    package init(answers: [NodeID: RedisAnswer] = [:], failure: RequestFailure? = nil) {
         (self.answers, self.failure) = (answers, failure)
     }
 }

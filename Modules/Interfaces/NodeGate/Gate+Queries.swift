@@ -3,7 +3,7 @@ import Coordinator
 import KeyQueries
 import NodeCore
 
-/// The operations of a node that `NodeService` cannot have, because other programs implement that.
+/// A node's ordered listings, feeds and channels.
 package protocol QueryService: Sendable {
     /// Serves the gets of a query. It calls its completion once, on any thread.
     typealias Reader = @Sendable (GetRequest, _ completion: @escaping @Sendable (KeyResponse) -> Void) -> Void
@@ -16,7 +16,7 @@ package protocol QueryService: Sendable {
     ) -> OpenQuery
 
     /// Passes a message to the receivers of all members, and tells the number of subscribers that have got it.
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void)
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void)
 
     func addReceiver(_ receiver: @escaping Receiver)
 }
@@ -64,14 +64,15 @@ extension Gate {
     /// Admits and publishes a message. Unless it throws, it calls `completion` once, on any thread.
     package func publish(
         _ message: ChannelMessage, as operation: ClientOperation? = nil, in context: RequestContext,
-        completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void
+        completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void
     ) throws(GateRefusal) {
         try admit(operation ?? ClientOperation(.publish, of: .key(message.channel)), in: context)
         try queries.publish(message, completion: completion)
     }
 
     /// Publishes a message that follows from an operation which has been admitted. It calls `completion` once.
-    package func relay(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
+    package func relay(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void)
+    {
         do { try queries.publish(message, completion: completion) } catch { completion(.failure(error.failure)) }
     }
 

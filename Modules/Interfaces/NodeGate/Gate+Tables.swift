@@ -16,7 +16,7 @@ extension Gate {
         /// The receiver has to finish the pass with the size of its reply.
         case served(Outcome, WaitingLine.Pass?)
         /// Its line has refused it.
-        case refused(KeyFailure)
+        case refused(RequestFailure)
     }
 
     /// Admits and performs a request for tables. Unless it throws, it calls `completion` once, on the event loop, which

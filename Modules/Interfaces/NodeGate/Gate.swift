@@ -21,18 +21,17 @@ package final class Gate: Sendable {
     package typealias ValueCheck = @Sendable (KeyRequest) -> String?
 
     let node: any NodeService
-    private let keys: any KeyService
     let groups: (any GroupService)?
     let tables: (any TableService)?
     /// `nil` at a node without an archive.
     let tableBackups: (any TableBackupService)?
     /// Counts the commands and calls of which only their interface knows the outcome.
     package let metrics: MetricsRecorder?
-    /// Returns the node's terms. It is `nil` for a service of another program, which cannot run atomic operations.
-    package let writeTerms: (@Sendable () -> WriteTerms)?
+    /// Returns the node's terms.
+    package let writeTerms: @Sendable () -> WriteTerms
     /// What the interfaces give their new connections to; `nil` if the node has no secret.
     package let reception: (any Reception)?
-    /// `nil` for a service of another program, whose requests never wait here.
+    /// `nil` if requests never wait here.
     package let traffic: Traffic?
     /// Returns whether the cluster is a standby. It is called like a ``Policy``.
     package let isStandby: @Sendable () -> Bool
@@ -49,7 +48,8 @@ package final class Gate: Sendable {
     /// Creates a gate in front of a node. Without a policy, it admits everything until it is closed.
     package init(
         before node: any NodeService, policy: Policy? = nil, reception: (any Reception)? = nil,
-        traffic: Traffic? = nil, writeTerms: (@Sendable () -> WriteTerms)? = nil, valueCheck: ValueCheck? = nil,
+        traffic: Traffic? = nil, writeTerms: @escaping @Sendable () -> WriteTerms = { WriteTerms() },
+        valueCheck: ValueCheck? = nil,
         groups: (any GroupService)? = nil, tables: (any TableService)? = nil, metrics: MetricsRecorder? = nil,
         tableBackups: (any TableBackupService)? = nil, isStandby: @escaping @Sendable () -> Bool = { false },
         lackOfData: @escaping @Sendable () -> String? = { nil },
@@ -66,7 +66,6 @@ package final class Gate: Sendable {
         self.traffic = traffic
         ownLine = traffic.map { WaitingLine(into: $0, on: nil) }
         self.node = node
-        keys = (writeTerms == nil ? nil : node as? any KeyService) ?? ForeignKeyService(service: node)
         self.writeTerms = writeTerms
         self.policy = policy
         self.reception = reception
@@ -141,12 +140,12 @@ package final class Gate: Sendable {
         completion: @escaping @Sendable (Int, KeyResponse) -> Void
     ) {
         func enqueue(_ indices: Range<Int>) {
-            line.enter(indices, of: series, in: context) { [keys] passage, request, index in
+            line.enter(indices, of: series, in: context) { [node] passage, request, index in
                 switch passage {
                 case .refused(let failure):
                     completion(index, .failed(failure))
                 case .open(let pass):
-                    keys.perform(request, via: context.interface) { response in
+                    node.perform(request, via: context.interface) { response in
                         pass.finish(with: response)
                         completion(index, response)
                     }
@@ -172,7 +171,7 @@ package final class Gate: Sendable {
     ) {
         let interface: RequestInterface = context.interface
         guard let line = context.line ?? ownLine else {
-            return keys.perform(request, via: interface, completion: completion)
+            return node.perform(request, via: interface, completion: completion)
         }
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: context) {
             resumption(via: interface, completion: completion)
@@ -199,7 +198,7 @@ package final class Gate: Sendable {
         case .refused(let failure):
             completion(.failed(failure))
         case .open(let pass):
-            keys.perform(request, via: interface) { response in
+            node.perform(request, via: interface) { response in
                 pass.finish(with: response)
                 completion(response)
             }

@@ -17,7 +17,7 @@ package enum GateRefusal: Error, Hashable, Sendable {
         "this cluster is a standby, and does not serve data: use the primary cluster, or run toystore promote"
 
     /// The refusal for an interface that has no form of its own for it. Clients of all releases can decode it.
-    package var failure: KeyFailure {
+    package var failure: RequestFailure {
         switch self {
         case .stopping: .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
         case .denied(let reason): .denied(reason)

@@ -14,12 +14,10 @@ package final class GatedService: NodeService {
 
     package var valueByteLimit: Int { gate.valueByteLimit }
 
-    package func serve(
-        _ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void
+    package func perform(
+        _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
-        gate.serve(KeyRequest(request), in: RequestContext(via: RequestInterface(interface))) {
-            completion(Response($0))
-        }
+        gate.serve(request, in: RequestContext(via: interface), completion: completion)
     }
 
     package func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {
@@ -49,7 +47,7 @@ package final class GatedService: NodeService {
         do {
             try gate.perform(call, in: RequestContext(via: .embedded), completion: completion)
         } catch {
-            completion(refused(RequestFailure(error.failure)))
+            completion(refused(error.failure))
         }
     }
 

@@ -11,7 +11,7 @@ package final class WaitingLine: Sendable {
     /// What becomes of a request, or of a body that is not read yet.
     package enum Passage<Permit: Sendable>: Sendable {
         case open(Permit)
-        case refused(KeyFailure)
+        case refused(RequestFailure)
     }
 
     /// A request that is in service. It has to ``finish(with:)`` once.
@@ -36,7 +36,7 @@ package final class WaitingLine: Sendable {
     /// The size from which a connection asks before it reads the bytes of a write.
     package static let largeBodyBytes: Int = Demand.largeBodyBytes
     private static let timeoutLimit: Int64 = RequestOptions.timeoutLimit.nanoseconds
-    private static let refusal: KeyFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
+    private static let refusal: RequestFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
 
     let id: SlotID
     /// Where it is told about what has waited; `nil` for any thread.
@@ -188,7 +188,8 @@ package final class WaitingLine: Sendable {
         guard !traffic.isClosed else { return .refused(GateRefusal.stopping.failure) }
         traffic.observer(
             operation.map {
-                AnsweredRequest(operation: $0, via: context.interface, outcome: .busy, nanoseconds: waited, shard: 0)
+                AnsweredRequest(
+                    operation: $0, interface: context.interface, outcome: .busy, nanoseconds: waited, shard: 0)
             })
         return .refused(Self.refusal)
     }

@@ -1,10 +1,10 @@
-public import ConnectionAdmission
+import ConnectionAdmission
 import Coordinator
 import HTTPServing
 public import NIOCore
-public import NodeCore
+import NodeCore
 import NodeGate
-public import RequestTracing
+import RequestTracing
 import StateMachines
 
 /// The HTTP interface of a node: the routes, statuses, headers and JSON that other programs rely on.
@@ -29,7 +29,7 @@ public struct HTTPAPI: Sendable {
     /// ``HTTPAPIConfiguration/answerByteLimit``. `observer` receives the observations of all servers. Without
     /// `tracer`, requests are not traced. `events` is the source of `GET /v1/events`; the caller passes the node's
     /// observations to it.
-    public init(
+    package init(
         service: any NodeService, configuration: HTTPAPIConfiguration = HTTPAPIConfiguration(),
         connections: ConnectionBudget? = nil, tracer: RequestTracer? = nil, events: EventFeed = EventFeed(),
         observer: HTTPObserver? = nil

@@ -1,11 +1,11 @@
-public import ConnectionAdmission
+import ConnectionAdmission
 import Coordinator
 import KeyQueries
 public import NIOCore
-public import NodeCore
+import NodeCore
 import NodeGate
 import RedisCommands
-public import RequestTracing
+import RequestTracing
 import StateMachines
 import Synchronization
 
@@ -51,7 +51,7 @@ public final class RedisAPI: Sendable {
     ///   - wallClock: Returns the time by which values expire, in milliseconds since 1970.
     ///   - tracer: Chooses the commands that get a span; `nil` for none.
     ///   - observer: Receives what happens to connections, and the commands that fail.
-    public init(
+    package init(
         service: any NodeService, configuration: RedisAPIConfiguration = RedisAPIConfiguration(),
         connections: ConnectionBudget, wallClock: @escaping @Sendable () -> UInt64, tracer: RequestTracer? = nil,
         observer: RedisObserver? = nil
@@ -150,7 +150,7 @@ public final class RedisAPI: Sendable {
                 Task { completion(.success(listing.select(from: page))) }
             }
         } catch {
-            completion(.failure(RequestFailure(error.failure)))
+            completion(.failure(error.failure))
         }
     }
 }

@@ -26,11 +26,11 @@ struct Answer: Sendable {
         }
         if kind == .keys {
             queried = try decode(QueryAnswer.init(decoding:))
-            if case .failed(let failure) = queried { throw .failed(RequestFailure(failure)) }
+            if case .failed(let failure) = queried { throw .failed(failure) }
         }
         guard kind == .request else { return }
         response = try decode(KeyResponse.init(decoding:))
-        if case .failed(let failure) = response { throw .failed(RequestFailure(failure)) }
+        if case .failed(let failure) = response { throw .failed(failure) }
     }
 
     /// The decoded response to a ``ListRequest``.

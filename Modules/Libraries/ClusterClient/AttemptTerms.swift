@@ -12,8 +12,8 @@ struct AttemptTerms: Sendable {
 
     func apply(to options: inout RequestOptions) {
         options.timeout = timeLeft.nanoseconds
-        if features.contains(.readsLocally), options.readLevel == nil { options.read = .quorum }
-        if features.contains(.writesLocally), options.writeLevel == nil { options.write = .quorum }
+        if features.contains(.readsLocally), options.read == nil { options.read = .quorum }
+        if features.contains(.writesLocally), options.write == nil { options.write = .quorum }
     }
 
     func applied(to request: KeyRequest) -> KeyRequest {

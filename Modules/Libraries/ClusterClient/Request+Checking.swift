@@ -66,5 +66,8 @@ extension RequestOptions {
         try check(primaryRead)
         try check(primaryWrite)
         try check(durableWrite)
+        guard primaryRead != .local, primaryWrite != .local, durableWrite != .local else {
+            throw .invalid("only read and write can be local. The other quorums then count the owners of the zone")
+        }
     }
 }

@@ -29,7 +29,7 @@ extension ToystoreClient: KeyValueStore {
             request.seeing = await currentContext(for: request, by: deadline)
         }
         let answer = try await send(
-            KeyRequest(.put(request)), as: request.content == .tombstone ? .delete : .put,
+            .put(request), as: request.content == .tombstone ? .delete : .put,
             repetition: Repetition(of: request, policy: configuration.writeRetries),
             isLocal: request.options.namesLocalQuorum, by: deadline)
         guard case .written(let dot, _) = answer.response else { throw answer.malformed(.invalid("answer to a write")) }
@@ -64,8 +64,7 @@ extension ToystoreClient: KeyValueStore {
     private static let rejectionByEarlierRelease = ClientFailure.failed(
         .invalid("a message of kind \(FrameKind.request.rawValue) was rejected: put is invalid"))
     private static let earlierRelease = ClientFailure.failed(
-        RequestFailure(
-            .unsupported(.atomicOperations, "the node runs an earlier release that lacks them; upgrade all members")))
+        .unsupported(.atomicOperations, "the node runs an earlier release that lacks them; upgrade all members"))
 
     /// Gets a page of keys. If the connection is lost, the request is sent again, to another node if necessary.
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {

@@ -12,7 +12,7 @@ extension ToystoreClient {
         _ request: @autoclosure () -> KeyRequest, _ send: (TraceCarrier?) async throws(ClientFailure) -> Answer
     ) async throws(ClientFailure) -> Answer {
         guard let context = ServiceContext.current else { return try await send(nil) }
-        let name = RequestSpan.name(ofKeyRequest: request())
+        let name = RequestSpan.name(of: request())
         guard let span = RequestSpan(name, kind: .client, in: context, of: InstrumentationSystem.tracer) else {
             return try await send(nil)
         }

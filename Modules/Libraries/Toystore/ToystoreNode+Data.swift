@@ -19,7 +19,7 @@ extension ToystoreNode {
         switch try await response(to: admitted) {
         case .found(let object): return ReadResult(object, key: request.key, wall: wall)
         case .absent: return ReadResult(Object(), key: request.key, wall: 0)
-        case .failed(let failure): throw .failed(RequestFailure(failure))
+        case .failed(let failure): throw .failed(failure)
         case .written, .returned: throw .invalid("unexpected response to a read")
         }
     }
@@ -29,9 +29,9 @@ extension ToystoreNode {
     public func perform(_ request: PutRequest) async throws(ClientFailure) -> WriteResult {
         try request.check()
         if let result = try await performIfConditional(request) { return result }
-        switch try await response(to: admit(KeyRequest(.put(request)))) {
+        switch try await response(to: admit(.put(request))) {
         case .written(let dot, _), .returned(_, _, let dot?): return WriteResult(dot, of: request)
-        case .failed(let failure): throw .failed(RequestFailure(failure))
+        case .failed(let failure): throw .failed(failure)
         case .found, .absent, .returned:
             throw .failed(.storage("unexpected response to a write", outcome: .unknown))
         }
@@ -42,7 +42,7 @@ extension ToystoreNode {
         do throws(ClientFailure) {
             let command: AtomicCommand = try request.command()
             let response = try await response(to: admit(.atomic(command)))
-            if case .failed(let failure) = response { throw .failed(RequestFailure(failure)) }
+            if case .failed(let failure) = response { throw .failed(failure) }
             guard let result = AtomicResult(response, to: command) else {
                 throw .failed(.storage("unexpected response to an atomic operation", outcome: .unknown))
             }

@@ -43,7 +43,7 @@ extension ToystoreNode {
         }
         open = nil
         let queried: QueryAnswer = try result.mapError(ClientFailure.init(refused:)).get()
-        if case .failed(let failure) = queried { throw .failed(RequestFailure(failure)) }
+        if case .failed(let failure) = queried { throw .failed(failure) }
         return queried
     }
 }

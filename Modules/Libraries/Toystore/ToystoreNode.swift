@@ -141,6 +141,6 @@ extension ToystoreNode: Service {}
 extension ClientFailure {
     /// Creates the failure of an operation that has not passed the gate.
     init(refused refusal: GateRefusal) {
-        self = refusal == .stopping ? .closed : .failed(RequestFailure(refusal.failure))
+        self = refusal == .stopping ? .closed : .failed(refusal.failure)
     }
 }

@@ -175,11 +175,11 @@ extension DaemonConfiguration: Configurable {
         package static let title = "Requests"
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
-                "read", \.server.readLevel, .level,
+                "read", \.server.read, .quorum,
                 "R: how many replicas answer a read, unless the request sets it; local is a majority of those in "
                     + "this node's zone."),
             Setting(
-                "write", \.server.writeLevel, .level,
+                "write", \.server.write, .quorum,
                 "W: how many replicas store a write before it is acknowledged, unless the request sets it."),
             Setting(
                 "hedging", \.server.isHedging, .onOrOff,

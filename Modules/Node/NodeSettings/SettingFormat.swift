@@ -197,17 +197,10 @@ extension SettingFormat<TraceSampling> {
 }
 
 extension SettingFormat<QuorumSize> {
-    /// The number of replicas that a request waits for.
-    public static let quorum = SettingFormat(
-        valueName: "number|quorum|all|one", allowed: "quorum, all, one, or a number from 1 to \(QuorumSize.limit)",
-        // Each number has only one text form.
-        parse: { text in QuorumSize(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
-}
-
-extension SettingFormat<QuorumLevel> {
-    /// The same, or a local quorum.
-    package static let level: SettingFormat = SettingFormat(
+    /// The number of replicas that a request waits for, or a local quorum.
+    public static let quorum: SettingFormat = SettingFormat(
         valueName: "number|quorum|local|all|one",
         allowed: "quorum, local, all, one, or a number from 1 to \(QuorumSize.limit)",
-        parse: { text in QuorumLevel(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
+        // Each number has only one text form.
+        parse: { text in QuorumSize(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
 }

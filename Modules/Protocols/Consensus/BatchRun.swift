@@ -58,11 +58,11 @@ package struct BatchRun: Sendable {
     let floor: HybridTimestamp
     let entries: [Proposal.Entry]
     /// The failure of operations that would make the value larger, if the disk has no room for them.
-    let refusalOfGrowth: KeyFailure?
+    let refusalOfGrowth: RequestFailure?
 
     package init(
         _ entries: [Proposal.Entry], on basis: Basis, floor: HybridTimestamp = .zero,
-        refusalOfGrowth: KeyFailure? = nil
+        refusalOfGrowth: RequestFailure? = nil
     ) {
         self.entries = entries
         self.basis = basis

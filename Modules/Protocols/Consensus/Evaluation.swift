@@ -18,13 +18,13 @@ struct Evaluation {
     private let wall: UInt64
     private let agreement: CommonTime.Agreement
     private let limits: SiblingLimits
-    private let refusalOfGrowth: KeyFailure?
+    private let refusalOfGrowth: RequestFailure?
     private let interpreter: ProgramInterpreter?
 
     /// Begins with a copy, at a time in milliseconds since 1970. All writes get `timestamp`.
     init(
         of copy: Object, as actor: ActorID, timestamp: HybridTimestamp, wall: UInt64,
-        agreement: CommonTime.Agreement = .vouched, limits: SiblingLimits, refusalOfGrowth: KeyFailure? = nil,
+        agreement: CommonTime.Agreement = .vouched, limits: SiblingLimits, refusalOfGrowth: RequestFailure? = nil,
         interpreter: ProgramInterpreter? = nil
     ) {
         object = copy.visible
@@ -57,7 +57,7 @@ struct Evaluation {
         guard canJudgeExpiry(readerTime: operation.readerTime) else { return .failed(Self.clocksAreUnread) }
         if !PlantedBug.expiryIsNotVoted.isPlanted { buryExpiredValues(readerTime: operation.readerTime) }
         let values = operation.siblings == .all ? allValues : lastValue
-        do throws(KeyFailure) {
+        do throws(RequestFailure) {
             if operation.needsOneValue, values.count > 1 { throw Self.hasSiblings }
             let old = values.first
             if operation.readsBytes, old?.isStructured == true { throw .valueIsStructured }
@@ -82,7 +82,7 @@ struct Evaluation {
         }
     }
 
-    private mutating func run(_ program: ByteBuffer, on old: Sibling?) throws(KeyFailure) -> KeyResponse {
+    private mutating func run(_ program: ByteBuffer, on old: Sibling?) throws(RequestFailure) -> KeyResponse {
         guard let interpreter else { throw .invalid("the node that coordinates this key runs no programs") }
         let value = old?.value.map {
             ProgramState.Value($0.bytes, contentType: $0.contentType, expiry: old?.expiry ?? 0)
@@ -98,11 +98,11 @@ struct Evaluation {
         return .returned(output, dot: write(content, expiry: state.value?.expiry ?? 0))
     }
 
-    private static let hasSiblings = KeyFailure.invalid(
+    private static let hasSiblings = RequestFailure.invalid(
         "the key has concurrent values: read them, and write one with the context of the read")
 
     /// A node reads the others' clocks within moments of reaching them.
-    private static let clocksAreUnread: KeyFailure = .busy(retryAfterMilliseconds: 100)
+    private static let clocksAreUnread: RequestFailure = .busy(retryAfterMilliseconds: 100)
 
     private var allValues: [Sibling] {
         let values = object.liveSiblings(at: wall)
@@ -127,7 +127,7 @@ struct Evaluation {
     /// Returns what a change writes, with the number that it returns, or `nil` if the key stays as it is.
     private func result(
         of change: AtomicOperation.Change, on old: Sibling?
-    ) throws(KeyFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
+    ) throws(RequestFailure) -> (content: Sibling.Content, expiry: UInt64, number: String?)? {
         let (contentType, expiry) = (old?.value?.contentType ?? "", old?.expiry ?? 0)
         switch change {
         case .none, .program:
@@ -151,7 +151,7 @@ struct Evaluation {
     }
 
     /// Throws unless a value may be written.
-    private func check(_ content: Sibling.Content, expiry: UInt64, replacing old: Sibling?) throws(KeyFailure) {
+    private func check(_ content: Sibling.Content, expiry: UInt64, replacing old: Sibling?) throws(RequestFailure) {
         if expiry != 0, expiry != old?.expiry {
             switch agreement {
             case .vouched: break

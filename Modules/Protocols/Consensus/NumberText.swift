@@ -15,7 +15,7 @@ package enum NumberText {
     private static let scale: UInt128 = 100_000_000_000_000_000
 
     /// Returns the sum of a value, or of 0 if there is none, and an integer.
-    package static func sum(of value: ByteBuffer?, _ amount: Int64) throws(KeyFailure) -> Int64 {
+    package static func sum(of value: ByteBuffer?, _ amount: Int64) throws(RequestFailure) -> Int64 {
         let text = value.map { $0.readableBytes <= 20 ? String(buffer: $0) : "" } ?? "0"
         // Only the form that is written: no plus, space or leading zero.
         guard let number = Int64(text), String(number) == text else {
@@ -27,7 +27,7 @@ package enum NumberText {
     }
 
     /// Returns the sum of a value, or of 0 if there is none, and a real number.
-    package static func sum(of value: ByteBuffer?, real amount: ByteBuffer) throws(KeyFailure) -> String {
+    package static func sum(of value: ByteBuffer?, real amount: ByteBuffer) throws(RequestFailure) -> String {
         let sum = try real(in: value ?? ByteBuffer(string: "0"), as: Real.self) + real(in: amount, as: Real.self)
         guard sum.isFinite else { throw .invalid("increment would produce NaN or Infinity") }
         let digits = text(of: sum.magnitude)
@@ -37,7 +37,7 @@ package enum NumberText {
     /// Parses a real number, which may be infinite.
     package static func real<Number: BinaryFloatingPoint & LosslessStringConvertible>(
         in bytes: ByteBuffer, as type: Number.Type
-    ) throws(KeyFailure) -> Number {
+    ) throws(RequestFailure) -> Number {
         let text = bytes.readableBytes < realLimit ? String(buffer: bytes).lowercased() : ""
         let exponentMark: Character = text.contains("x") ? "p" : "e"
         // Swift stops at a null byte, and rounds a number that is too large or too small to infinity or zero.

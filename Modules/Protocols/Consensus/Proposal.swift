@@ -9,7 +9,7 @@ package struct Proposal: Sendable {
     /// The batch of a proposal.
     package enum Work: Sendable {
         /// Operations that the store runs.
-        case entries([Entry], refusalOfGrowth: KeyFailure? = nil)
+        case entries([Entry], refusalOfGrowth: RequestFailure? = nil)
         /// What another thread has made of them.
         case result(BatchRun.Result)
     }

@@ -44,4 +44,4 @@ package struct ProgramState: Sendable {
 ///
 /// Any thread may call it, perhaps several times for one operation. So it has no effect but on the state.
 package typealias ProgramInterpreter =
-    @Sendable (_ program: ByteBuffer, _ state: inout ProgramState) throws(KeyFailure) -> ByteBuffer
+    @Sendable (_ program: ByteBuffer, _ state: inout ProgramState) throws(RequestFailure) -> ByteBuffer

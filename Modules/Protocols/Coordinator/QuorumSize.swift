@@ -8,18 +8,25 @@ public enum QuorumSize: Hashable, Sendable {
     case all
     /// One.
     case one
+    /// A *local quorum*: a majority of the key's owners in the zone of the node that receives the request. Only R and W
+    /// can be local. PR, PW and DW then count the owners of that zone too.
+    case local
 
     /// Returns the number of replicas for this number of owners. An explicit number is not limited to the
-    /// owners there are.
+    /// owners there are. For ``local``, pass the number of owners in the zone.
     @inlinable
     public func resolved(owners: Int) -> Int {
         switch self {
         case .count(let count): Int(count)
-        case .quorum: owners / 2 + 1
+        case .quorum, .local: owners / 2 + 1
         case .all: max(owners, 1)
         case .one: 1
         }
     }
+
+    /// The size among the replicas that count, whichever these are: ``quorum`` in place of ``local``.
+    @inlinable
+    package var withoutZone: QuorumSize { self == .local ? .quorum : self }
 
     /// The nearest size that a message can carry: a number is from 1 to ``limit``.
     @inlinable
@@ -29,10 +36,12 @@ public enum QuorumSize: Hashable, Sendable {
 }
 
 extension QuorumSize: LosslessStringConvertible {
-    /// Creates a size from a number of 1 to 16, or from `quorum`, `all` or `one`; returns `nil` for any other text.
+    /// Creates a size from a number of 1 to 16, or from `quorum`, `local`, `all` or `one`. Returns `nil` for any other
+    /// text.
     public init?(_ description: String) {
         switch description {
         case "quorum": self = .quorum
+        case "local": self = .local
         case "all": self = .all
         case "one": self = .one
         default:
@@ -49,6 +58,7 @@ extension QuorumSize: LosslessStringConvertible {
         switch self {
         case .count(let count): String(count)
         case .quorum: "quorum"
+        case .local: "local"
         case .all: "all"
         case .one: "one"
         }

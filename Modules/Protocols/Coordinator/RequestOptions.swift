@@ -2,23 +2,9 @@
 /// receives it apply.
 public struct RequestOptions: Hashable, Sendable {
     /// The number of replicas that must answer a read (R).
-    public var read: QuorumSize? {
-        didSet { if read != nil { readsLocally = false } }
-    }
+    public var read: QuorumSize?
     /// The number of replicas that must acknowledge a write (W).
-    public var write: QuorumSize? {
-        didSet { if write != nil { writesLocally = false } }
-    }
-    /// Whether R is a *local quorum*: a majority of the key's owners in the zone of the node that receives the request.
-    /// It takes the place of ``read``, so setting one clears the other. PR then counts the owners of that zone too.
-    public var readsLocally: Bool = false {
-        didSet { if readsLocally { read = nil } }
-    }
-    /// Whether W is a local quorum. It takes the place of ``write``, so setting one clears the other. PW and DW then
-    /// count the owners of that zone too.
-    public var writesLocally: Bool = false {
-        didSet { if writesLocally { write = nil } }
-    }
+    public var write: QuorumSize?
     /// The number of owners among the replicas that answer (PR).
     public var primaryRead: QuorumSize?
     /// The number of owners among the replicas that acknowledge (PW).
@@ -37,10 +23,18 @@ public struct RequestOptions: Hashable, Sendable {
     public static let timeoutLimit: Duration = .seconds(60)
 
     /// The options with local quorums for reads and writes.
-    public static var local: RequestOptions {
-        var options: RequestOptions = RequestOptions()
-        (options.readsLocally, options.writesLocally) = (true, true)
-        return options
+    public static var local: RequestOptions { RequestOptions(read: .local, write: .local) }
+
+    /// Whether ``read`` is ``QuorumSize/local``. Turning it off leaves R to the node.
+    public var readsLocally: Bool {
+        get { read == .local }
+        set { if newValue != readsLocally { read = newValue ? .local : nil } }
+    }
+
+    /// Whether ``write`` is ``QuorumSize/local``. Turning it off leaves W to the node.
+    public var writesLocally: Bool {
+        get { write == .local }
+        set { if newValue != writesLocally { write = newValue ? .local : nil } }
     }
 
     /// Creates options, by default without any value.
@@ -55,5 +49,25 @@ public struct RequestOptions: Hashable, Sendable {
         self.durableWrite = durableWrite
         self.sloppy = sloppy
         self.timeout = timeout
+    }
+}
+
+extension RequestOptions {
+    /// Whether R or W is a local quorum.
+    package var namesLocalQuorum: Bool { readsLocally || writesLocally }
+
+    /// Creates the options of the read that prepares a write. It stays within the site if the write does.
+    package init(readBefore write: RequestOptions) {
+        self.init(read: write.read ?? (write.writesLocally ? .local : nil), sloppy: write.sloppy)
+    }
+
+    /// Applies a node's `--read local`. A request that names only PR means all owners by it, and so is not changed.
+    package mutating func readLocallyByDefault() {
+        if read == nil, primaryRead == nil { read = .local }
+    }
+
+    /// Applies a node's `--write local`, unless the request names W, PW or DW.
+    package mutating func writeLocallyByDefault() {
+        if write == nil, primaryWrite == nil, durableWrite == nil { write = .local }
     }
 }

@@ -29,12 +29,12 @@ public struct ChangesRequest: Hashable, Sendable {
     }
 
     /// The reason why no node accepts the request, or `nil` if it is valid.
-    package var flaw: KeyFailure? {
+    package var flaw: RequestFailure? {
         guard (.zero...Self.waitLimit).contains(wait) else { return .invalid("a wait must be from 0s to 10m") }
         guard cursor?.scope?.covers(self) ?? true else {
             return .invalid("the cursor is that of another prefix or key: give that one, or list the keys again")
         }
-        return ListRequest(prefix: prefix, limit: limit).flaw.map { KeyFailure($0, code: .invalid) }
+        return ListRequest(prefix: prefix, limit: limit).flaw
     }
 }
 

@@ -113,7 +113,7 @@ extension QueryAnswer {
             page.changes = try buffer.decodeStates()
             self = .changes(page)
         case .resync: self = .resync(try buffer.decodePrefixedString(limit: 1024, "reason"))
-        case .failed: self = .failed(try KeyFailure(decoding: &buffer))
+        case .failed: self = .failed(try RequestFailure(decoding: &buffer))
         case nil: throw .invalid("answer")
         }
         try buffer.decodeExtensions("answer")

@@ -18,7 +18,7 @@ package enum KeyQuery: Equatable, Sendable {
     }
 
     /// The reason why no node accepts the query, or `nil` if it is valid.
-    package var flaw: KeyFailure? {
+    package var flaw: RequestFailure? {
         switch self {
         case .range(let request): request.flaw
         case .changes(let request): request.flaw
@@ -36,5 +36,5 @@ package enum QueryAnswer: Equatable, Sendable {
     case key(KeyResponse?, time: UInt64)
     /// The feed cannot be complete from this cursor on, for this reason.
     case resync(String)
-    case failed(KeyFailure)
+    case failed(RequestFailure)
 }

@@ -48,7 +48,7 @@ public struct RangeRequest: Hashable, Sendable {
     }
 
     /// The reason why no node accepts the request, or `nil` if it is valid.
-    package var flaw: KeyFailure? {
+    package var flaw: RequestFailure? {
         guard max(start?.readableBytes ?? 0, end?.readableBytes ?? 0) <= RequestLimits.keyBytes else {
             return .invalid("the start and the end of a range must have at most \(RequestLimits.keyBytes) bytes")
         }
@@ -58,7 +58,7 @@ public struct RangeRequest: Hashable, Sendable {
         guard after?.key?.begins(with: prefix) ?? true else {
             return .invalid("the cursor is that of a listing with another prefix")
         }
-        return ListRequest(prefix: prefix, limit: limit).flaw.map { KeyFailure($0, code: .invalid) }
+        return ListRequest(prefix: prefix, limit: limit).flaw
     }
 }
 

@@ -3,9 +3,9 @@
 /// A reply of any kind that also has the flag `failure` contains a `RequestFailure`. Every message fills its payload:
 /// extra bytes are rejected.
 extension FrameKind {
-    /// A client's `Request`; answered by a `Response`.
+    /// A client's `KeyRequest`; answered by a `KeyResponse`.
     public static let request = FrameKind(rawValue: 16)
-    /// A `ReplicaRequest` between nodes; answered by a `ReplicaResponse`.
+    /// A `PeerRequest` between nodes; answered by a `PeerResponse`.
     public static let replica = FrameKind(rawValue: 17)
     /// A `HandoffRequest` between nodes; answered by a `HandoffResponse`.
     public static let handoff = FrameKind(rawValue: 18)

@@ -30,8 +30,8 @@ package struct Outbox {
     }
 
     /// Adds a message. Throws if it cannot be published, so that the program's writes do not go unannounced.
-    package mutating func add(_ payload: ByteBuffer, to channel: ByteBuffer) throws(KeyFailure) {
-        func refusal(_ reason: String) -> KeyFailure { .invalid("\(reason). The script had no effect") }
+    package mutating func add(_ payload: ByteBuffer, to channel: ByteBuffer) throws(RequestFailure) {
+        func refusal(_ reason: String) -> RequestFailure { .invalid("\(reason). The script had no effect") }
         guard let channels else {
             throw refusal(
                 "a script can publish only if its source or an argument has the word 'publish', and if the node that "

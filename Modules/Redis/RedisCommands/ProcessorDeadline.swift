@@ -24,7 +24,7 @@ package struct ProcessorDeadline {
     var hasPassed: Bool { clock() > nanoseconds }
 
     /// Returns the failure of a script or a transaction that has reached the deadline.
-    package func failure(of subject: String) -> KeyFailure {
+    package func failure(of subject: String) -> RequestFailure {
         .invalid(
             "the \(subject) needs more than \(Int(limit / .milliseconds(1))) ms of processor time, and had no effect: "
                 + "do less in one \(subject), or raise \(setting)")

@@ -38,7 +38,7 @@ package struct Program: Equatable, Sendable {
     }
 
     /// Runs a script, and returns its reply. Throws if its program must have no effect.
-    package typealias ScriptRunner = (Script, inout Context) throws(KeyFailure) -> Reply
+    package typealias ScriptRunner = (Script, inout Context) throws(RequestFailure) -> Reply
 
     /// The default of `--script-time-limit`. It is well below that of `--timeout`, so that a client gets the error.
     package static let standardTimeLimit: Duration = .seconds(2)
@@ -61,7 +61,7 @@ package struct Program: Equatable, Sendable {
     /// Throws if the program exceeds a limit, or has a command of a later release. The state is then as it was.
     package func run(
         on state: inout ProgramState, within timeLimit: Duration = standardTimeLimit, scripts: ScriptRunner
-    ) throws(KeyFailure) -> [Reply] {
+    ) throws(RequestFailure) -> [Reply] {
         var replies: [Reply] = []
         try run(on: &state, within: timeLimit, scripts: scripts) { replies.append($0) }
         return replies
@@ -72,7 +72,7 @@ package struct Program: Equatable, Sendable {
     /// Each reply is packed at once. As a slice of a value that the next step changes, it would keep a copy of that.
     package func output(
         on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner
-    ) throws(KeyFailure) -> ByteBuffer {
+    ) throws(RequestFailure) -> ByteBuffer {
         var output = Reply.packedArray(count: replyCount)
         try run(on: &state, within: timeLimit, scripts: scripts) { $0.pack(into: &output) }
         return output
@@ -80,7 +80,7 @@ package struct Program: Equatable, Sendable {
 
     private func run(
         on state: inout ProgramState, within timeLimit: Duration, scripts: ScriptRunner, emit: (Reply) -> Void
-    ) throws(KeyFailure) {
+    ) throws(RequestFailure) {
         // One command ends by itself, so it does without the system call for the processor time.
         if steps.count == 1, channels == nil, case .command(let arguments) = steps[0] {
             return emit(try Self.command(for: arguments).run(arguments, on: &state))
@@ -90,7 +90,7 @@ package struct Program: Equatable, Sendable {
             outbox: Outbox(for: channels, payloadLimit: state.valueByteLimit))
         // Tiny elements take more memory than packed bytes. One reply has no more of them than a value.
         var (size, held): (Int, Int) = (0, 0)
-        func add(_ reply: Reply) throws(KeyFailure) {
+        func add(_ reply: Reply) throws(RequestFailure) {
             size += reply.packedByteLimit
             guard max(size, held) <= Reply.byteLimit else { throw Self.repliesTooLarge }
             held += reply.heldByteCount
@@ -108,7 +108,7 @@ package struct Program: Equatable, Sendable {
         context.value.close(into: &state)
     }
 
-    private static func command(for arguments: [ByteBuffer]) throws(KeyFailure) -> ValueCommand {
+    private static func command(for arguments: [ByteBuffer]) throws(RequestFailure) -> ValueCommand {
         let name = arguments.first?.keyword ?? ""
         guard let command = ValueCommand.named(name) else {
             throw .invalid("the node that coordinates this key does not have the command '\(name)': upgrade it")
@@ -116,7 +116,7 @@ package struct Program: Equatable, Sendable {
         return command
     }
 
-    private static let repliesTooLarge = KeyFailure.invalid(
+    private static let repliesTooLarge = RequestFailure.invalid(
         "the replies would have more than \(Reply.byteLimit) bytes, so the transaction or script had no effect")
 }
 

@@ -100,7 +100,7 @@ package final class ValueCommand: Sendable {
 extension Reply {
     /// Creates the reply of a command that has thrown.
     init(failure error: any Error) {
-        if case KeyFailure.invalid(let reason) = error {
+        if case RequestFailure.invalid(let reason) = error {
             self = .error("ERR \(reason)")
         } else {
             self = .error((error as? CommandError)?.text ?? "ERR \(error)")

@@ -19,18 +19,19 @@ package enum RedisInterpreter {
     ///   - timeLimit: The processor time of one program.
     ///   - memory: What large scripts wait for. A thread keeps that of its first script.
     package static func limited(to timeLimit: Duration, sharing memory: ScriptMemory = .shared) -> ProgramInterpreter {
-        { (bytes, state) throws(KeyFailure) in
+        { (bytes, state) throws(RequestFailure) in
             guard let program = try? Program(decoding: bytes) else {
                 throw .invalid("the node that coordinates this key cannot read the program: upgrade it")
             }
-            return try program.output(on: &state, within: timeLimit) { (script, context) throws(KeyFailure) in
+            return try program.output(on: &state, within: timeLimit) { (script, context) throws(RequestFailure) in
                 try engine(sharing: memory).run(script, in: &context)
             }
         }
     }
 
     /// Runs a script of a database.
-    package static func run(_ script: Program.Script, in context: inout Program.Context) throws(KeyFailure) -> Reply {
+    package static func run(_ script: Program.Script, in context: inout Program.Context) throws(RequestFailure) -> Reply
+    {
         try engine(sharing: .databases).run(script, in: &context)
     }
 
@@ -65,7 +66,7 @@ package enum RedisInterpreter {
     // No thread sees the engine of another.
     private nonisolated(unsafe) static let engines = ThreadSpecificVariable<ScriptEngine>()
 
-    private static func engine(sharing memory: ScriptMemory = .shared) throws(KeyFailure) -> ScriptEngine {
+    private static func engine(sharing memory: ScriptMemory = .shared) throws(RequestFailure) -> ScriptEngine {
         if let engine = engines.currentValue { return engine }
         let engine = try ScriptEngine(memory: memory)
         engines.currentValue = engine

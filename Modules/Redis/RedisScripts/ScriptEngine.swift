@@ -11,7 +11,7 @@ final class ScriptEngine {
     private let memory: ScriptMemory
     private(set) var cache = ScriptCache()
 
-    init(memory: ScriptMemory = .shared) throws(KeyFailure) {
+    init(memory: ScriptMemory = .shared) throws(RequestFailure) {
         self.memory = memory
         if let absence = Libraries.absence { throw .invalid(absence) }
         guard let sandbox = Sandbox() else { throw .invalid("Lua could not be started: the node lacks memory") }
@@ -19,7 +19,7 @@ final class ScriptEngine {
     }
 
     /// Returns why a script does not compile, or `nil` if it does.
-    func compilationError(of source: ByteBuffer) throws(KeyFailure) -> CommandError? {
+    func compilationError(of source: ByteBuffer) throws(RequestFailure) -> CommandError? {
         // An event loop calls this. The largest ordinary script compiles in a few milliseconds.
         let budget = ScriptBudget(until: ProcessorDeadline(after: .milliseconds(100)), valueByteLimit: 0)
         do {
@@ -34,7 +34,7 @@ final class ScriptEngine {
     }
 
     /// Returns the reply of a script. Throws if its program must have no effect.
-    func run(_ script: Program.Script, in context: inout Program.Context) throws(KeyFailure) -> Reply {
+    func run(_ script: Program.Script, in context: inout Program.Context) throws(RequestFailure) -> Reply {
         do {
             return try reply(of: script, in: &context)
         } catch {

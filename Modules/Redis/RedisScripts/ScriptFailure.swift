@@ -7,7 +7,7 @@ enum ScriptFailure: Error, Equatable {
     case rejected(CommandError)
     /// It has exceeded a limit, or has asked for something that Redis might do and Toystore does not. Its program has
     /// no effect.
-    case ended(KeyFailure)
+    case ended(RequestFailure)
 
     static func refused(_ reason: String) -> ScriptFailure { .ended(.invalid("\(reason). The script had no effect")) }
 }

@@ -10,7 +10,7 @@ package enum CallOutcome: Int, CaseIterable, Sendable {
     case throttled
     case failed
 
-    package init(_ failure: KeyFailure) {
+    package init(_ failure: RequestFailure) {
         let outcome = AnsweredRequest.Outcome(of: .failed(failure))
         self = outcome == .busy ? .throttled : outcome.isFailure ? .failed : .error
     }

@@ -46,7 +46,7 @@ package final class MetricsRecorder: Sendable {
 
     /// Counts a request, and records its latency.
     package func record(_ request: AnsweredRequest) {
-        let index = RequestClass(operation: request.operation, interface: request.origin, outcome: request.outcome)
+        let index = RequestClass(operation: request.operation, interface: request.interface, outcome: request.outcome)
             .index
         requests.record(nanoseconds: request.nanoseconds, in: index, thread: request.shard)
         forwarder?.requestTimers[index].recordNanoseconds(request.nanoseconds)

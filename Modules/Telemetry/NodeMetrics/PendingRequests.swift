@@ -64,7 +64,7 @@ package struct PendingRequests {
     package mutating func finish(_ caller: Caller, with response: KeyResponse, at now: Instant) -> AnsweredRequest? {
         entries.removeValue(forKey: Key(caller: caller)).map { entry in
             var request = AnsweredRequest(
-                operation: entry.operation, via: entry.interface, outcome: .init(of: response),
+                operation: entry.operation, interface: entry.interface, outcome: .init(of: response),
                 nanoseconds: entry.began.nanoseconds(to: now), shard: shard)
             switch response {
             case .found where entry.needsVote, .absent where entry.needsVote: break

@@ -1,5 +1,5 @@
 import Causality
-public import Coordinator
+import Coordinator
 public import StateMachines
 public import Tracing
 public import WireFormat
@@ -102,11 +102,7 @@ public struct RequestSpan: Sendable {
     }
 
     /// Returns the name of a request's span and of its operation: `get`, `put` or `delete`.
-    public static func name(of request: Request) -> String {
-        name(ofKeyRequest: KeyRequest(request))
-    }
-
-    package static func name(ofKeyRequest request: KeyRequest) -> String {
+    package static func name(of request: KeyRequest) -> String {
         switch request {
         case .get: "get"
         case .put, .atomic: request.isDelete ? "delete" : "put"

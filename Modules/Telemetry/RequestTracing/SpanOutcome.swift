@@ -20,20 +20,14 @@ public struct SpanOutcome: Hashable, Sendable {
 
 extension SpanOutcome {
     /// Creates the outcome of a client's request.
-    public init(_ response: Response) {
+    package init(of response: KeyResponse) {
         self =
             switch response {
-            case .found: .success("found")
+            case .found, .returned(_, _, nil): .success("found")
             case .absent: .success("absent")
-            case .written: .success("written")
+            case .written, .returned: .success("written")
             case .failed(let failure): SpanOutcome(failure)
             }
-    }
-
-    package init(of response: KeyResponse) {
-        switch response {
-        case .found, .absent, .written, .returned, .failed: self.init(Response(response))
-        }
     }
 
     /// Creates the outcome of a request that has failed.
@@ -48,8 +42,8 @@ extension SpanOutcome {
             case .tooManySiblings: .error("too-many-siblings")
             // This is the answer to the client's question, and nothing has gone wrong.
             case .preconditionFailed: .success("precondition-failed")
-            case .invalid: .error("invalid")
-            case .storage: .error("storage")
+            case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: .error("invalid")
+            case .storage, .full: .error("storage")
             }
         switch failure {
         case .unavailable(_, _, let members, _), .timeout(_, _, let members, _):
@@ -59,18 +53,19 @@ extension SpanOutcome {
     }
 
     /// Creates the outcome of a request to another node.
-    public init(_ response: ReplicaResponse) {
+    package init(_ response: PeerResponse) {
         self =
             switch response {
-            case .copy(let object): .success(object == nil ? "absent" : "found")
-            case .stored: .success("stored")
-            case .coordinated(let response, _): SpanOutcome(response)
+            case .copy(let object), .nonVotingCopy(let object): .success(object == nil ? "absent" : "found")
+            case .same: .success("same")
+            case .stored, .storedButUnseen: .success("stored")
+            case .coordinated(let response, _): SpanOutcome(of: response)
             case .time: .success("answered")
-            case .tooLate: .error("too-late")
+            case .tooLate, .farewell: .error("too-late")
             case .differentView: .error("different-view")
             case .busy: .error("busy")
             case .damaged: .error("damaged")
-            case .failed: .error("storage")
+            case .failed, .lacksRoom: .error("storage")
             }
     }
 }

@@ -22,14 +22,16 @@ package enum LoadAnswer {
             } else if frame.kind == .keys {
                 switch try QueryAnswer(decoding: &payload) {
                 case .range(let page): self = .listed(page)
-                case .failed(let failure): self.init(RequestFailure(failure))
+                case .failed(let failure): self.init(failure)
                 case .changes, .key, .resync: self = .failed(.malformed, .unknown)
                 }
             } else {
-                switch try Response(decoding: &payload) {
+                switch try KeyResponse(decoding: &payload) {
                 case .written: self = .written
                 case .found(let object): self = .read(object)
                 case .absent: self = .read(nil)
+                // Only the operation would tell that a response is this one.
+                case .returned: self = .failed(.malformed, .unknown)
                 case .failed(let failure): self.init(failure)
                 }
             }

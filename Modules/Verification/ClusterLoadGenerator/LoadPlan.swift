@@ -122,7 +122,7 @@ package struct LoadPlan: Sendable {
             return .plan("the rate must be 1 to \(Self.rateLimit) requests per second, not \(rate)")
         }
         if write != .put, mix.reads { return .plan("\(write.rawValue) needs the mix put, not \(mix)") }
-        if write != .put, options.writeLevel != nil {
+        if write != .put, options.write != nil {
             return .plan("\(write.rawValue) needs a majority, so W cannot be chosen")
         }
         if prefix.utf8.count != 8 { return .plan("the prefix must have 8 bytes, not \(prefix.utf8.count)") }

@@ -25,8 +25,10 @@ package enum LoadFailureKind: String, CaseIterable, Codable, Sendable {
             case .unavailable: .unavailable
             case .timeout: .timeout
             case .busy: .busy
-            case .storage: .storage
-            case .unattainable, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid: .refused
+            case .storage, .full: .storage
+            case .unattainable, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied, .unsupported,
+                .timeIsDisputed, .valueIsStructured:
+                .refused
             }
     }
 

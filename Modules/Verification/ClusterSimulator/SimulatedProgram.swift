@@ -30,18 +30,12 @@ enum SimulatedProgram {
     }
 
     /// Returns the response that the built-in operation would have had.
-    static func response(like response: Response) -> Response {
-        func isEmpty(_ output: Object) -> Bool {
-            output.siblings.first?.content == .value(ByteBuffer(), contentType: "")
-        }
-        return switch response {
-        case .found(let output) where isEmpty(output): .absent
-        case .written(let dot, let output?) where isEmpty(output): .written(dot: dot, object: nil)
-        default: response
-        }
+    static func response(like response: KeyResponse) -> KeyResponse {
+        guard case .returned(let output, _, let dot) = response, output.readableBytes == 0 else { return response }
+        return dot.map { .written(dot: $0, object: nil) } ?? .absent
     }
 
-    static let interpreter: ProgramInterpreter = { (program, state) throws(KeyFailure) in
+    static let interpreter: ProgramInterpreter = { (program, state) throws(RequestFailure) in
         var (argument, value) = (program, state.value ?? ProgramState.Value(ByteBuffer()))
         switch argument.readInteger().flatMap(Kind.init) {
         case .increment:

@@ -57,7 +57,7 @@ final class AtomicClients: ClusterUnderTest {
     }
 
     /// Records the response to a request of the workload.
-    func receive(_ response: Response, to request: Int) {
+    func receive(_ response: KeyResponse, to request: Int) {
         let isOfProgram = programs.remove(request) != nil
         workload.handle(isOfProgram ? SimulatedProgram.response(like: response) : response, to: request, in: self)
     }

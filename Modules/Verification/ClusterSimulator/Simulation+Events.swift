@@ -171,7 +171,7 @@ extension Simulation {
 
     /// Passes a response to its client, and checks it: by the history, and by the copies at the nodes if it
     /// acknowledges a write.
-    private func reply(_ number: Int, _ response: Response) throws(Violation) {
+    private func reply(_ number: Int, _ response: KeyResponse) throws(Violation) {
         let operation = workload.history.operations[number]
         let reading = world.evidence.clockReadings.removeValue(forKey: number)
         guard workload.handle(response, to: number, in: clientSide) else { return }
@@ -191,7 +191,7 @@ extension Simulation {
 
     /// Judges a response by the history.
     private func checkAnswer(
-        _ response: Response, to number: Int, _ operation: Operation, seen reading: ExpiryChecker.ClockReading?
+        _ response: KeyResponse, to number: Int, _ operation: Operation, seen reading: ExpiryChecker.ClockReading?
     ) throws(Violation) {
         answers.isRegular = rules.readsAreRegular
         answers.keepsSessions = rules.sessionsHold
@@ -210,14 +210,14 @@ extension Simulation {
     }
 
     /// Keeps the result of a read at the end of the run, for `checkFinalState`.
-    private func noteFinalRead(_ response: Response, to operation: Operation) {
+    private func noteFinalRead(_ response: KeyResponse, to operation: Operation) {
         switch response {
         case .found(let object):
             audited[operation.key] = object
             auditedKeys[operation.key] = true
         case .absent:
             auditedKeys[operation.key] = true
-        case .written, .failed:
+        case .written, .returned, .failed:
             break
         }
     }

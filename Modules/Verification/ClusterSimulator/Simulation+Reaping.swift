@@ -58,7 +58,7 @@ extension Simulation {
 
     /// Checks that a read shows no value whose tombstone was reaped. A node that has missed the reaping cannot know
     /// that before it hears from a member that has not.
-    func checkReaped(_ response: Response, to operation: Operation) -> Violation? {
+    func checkReaped(_ response: KeyResponse, to operation: Operation) -> Violation? {
         guard case .found(let object) = response else { return nil }
         let host = world.hosts[operation.node]
         let mayBeAlone = operation.options.read == .one && (isLossy(host) || host.hasLackedRecords)

@@ -27,14 +27,14 @@ package struct AnswerChecker: Sendable {
     }
 
     /// Checks a response, and adds the dots that it shows to the history.
-    package func check(_ response: Response, to number: Int, in history: inout History) -> Violation? {
+    package func check(_ response: KeyResponse, to number: Int, in history: inout History) -> Violation? {
         guard var violation = violation(of: response, to: history.operations[number], in: &history) else { return nil }
         violation.operation = number
         return violation
     }
 
     private func violation(
-        of response: Response, to operation: Operation, in history: inout History
+        of response: KeyResponse, to operation: Operation, in history: inout History
     ) -> Violation? {
         let name = history.keys[operation.key].name
         switch (response, operation.kind) {

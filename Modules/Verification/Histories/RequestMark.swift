@@ -17,10 +17,10 @@ package enum RequestMark: CaseIterable, Sendable {
         case .unavailable: self = .unavailable
         case .timeout: self = .timeout
         case .busy: self = .busy
-        case .storage: self = .storageRefusal
+        case .storage, .full: self = .storageRefusal
         case .tooManySiblings: self = .tooManySiblings
         case .preconditionFailed: self = .preconditionFailed
-        case .unattainable, .tooLarge, .invalid: return nil
+        case .unattainable, .tooLarge, .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: return nil
         }
     }
 

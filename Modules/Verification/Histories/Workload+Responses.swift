@@ -28,7 +28,7 @@ extension Workload {
     ///
     /// Returns `false` if the client no longer waits for it, or if it is only a step of a Redis `DEL`. Then it is not a
     /// part of the history, and must not be checked.
-    package mutating func handle(_ response: Response, to number: Int, in cluster: some ClusterUnderTest) -> Bool {
+    package mutating func handle(_ response: KeyResponse, to number: Int, in cluster: some ClusterUnderTest) -> Bool {
         guard history.operations[number].outcome == .pending,
             let final = continueDeletion(after: response, to: number, in: cluster)
         else { return false }
@@ -36,7 +36,7 @@ extension Workload {
         return final == response
     }
 
-    private mutating func record(_ response: Response, to number: Int, in cluster: some ClusterUnderTest) {
+    private mutating func record(_ response: KeyResponse, to number: Int, in cluster: some ClusterUnderTest) {
         let operation = history.operations[number]
         let (client, key) = (operation.client, operation.key)
         let followUp = clients[client].followUp

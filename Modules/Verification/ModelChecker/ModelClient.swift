@@ -43,7 +43,7 @@ struct ModelClient: Hashable, Sendable {
     var nextHost: Int? { !isWaiting && next < steps.count ? steps[next].host : nil }
 
     /// Sends the next request, and returns it.
-    mutating func begin(_ history: inout ModelHistory) -> Request {
+    mutating func begin(_ history: inout ModelHistory) -> KeyRequest {
         isWaiting = true
         let step = steps[next]
         switch step {
@@ -61,7 +61,7 @@ struct ModelClient: Hashable, Sendable {
     }
 
     /// Handles the response to its request.
-    mutating func take(_ response: Response, _ history: inout ModelHistory) {
+    mutating func take(_ response: KeyResponse, _ history: inout ModelHistory) {
         guard isWaiting else { return }
         isWaiting = false
         let number = firstNumber + next
@@ -74,6 +74,8 @@ struct ModelClient: Hashable, Sendable {
             history.acknowledge(number, dot)
             context = WriteContext.seen(context).following(dot)
             seen.insert(number)
+        case .returned:
+            preconditionFailure("a get or a put has the response of an atomic operation")
         case .failed(let failure):
             if failure.outcome == .notApplied {
                 history.markNotApplied(number)

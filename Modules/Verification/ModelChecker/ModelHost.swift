@@ -24,7 +24,7 @@ final class ModelHost {
     /// A message that a node sends.
     enum Output {
         case frame(SentFrame, to: Int)
-        case reply(Response, client: Int)
+        case reply(KeyResponse, client: Int)
     }
 
     static let token = Token(key: ModelState.key).value
@@ -206,6 +206,6 @@ struct SentFrame: Hashable, Sendable {
 
 /// A client's request.
 struct ClientRequest: Equatable, Sendable {
-    let request: Request
+    let request: KeyRequest
     let client: Int
 }

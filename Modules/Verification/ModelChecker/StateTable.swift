@@ -40,7 +40,7 @@ final class StateTable: Sendable {
         var frames: [SentFrame] = []
         var frameNumbers: [SentFrame: Int] = [:]
         var requests: [ClientRequest] = []
-        var responses: [Response] = []
+        var responses: [KeyResponse] = []
         var disks: [VirtualFileSystem] = []
         var diskNumbers: [ByteBuffer: Int] = [:]
 
@@ -85,7 +85,7 @@ final class StateTable: Sendable {
             return requests.count - 1
         }
 
-        mutating func number(of response: Response) -> Int {
+        mutating func number(of response: KeyResponse) -> Int {
             if let number = responses.firstIndex(of: response) { return number }
             responses.append(response)
             return responses.count - 1

@@ -80,7 +80,7 @@ struct StepCache {
         table.contents.withLock { $0.number(of: request) }
     }
 
-    func response(_ number: Int) -> Response {
+    func response(_ number: Int) -> KeyResponse {
         table.contents.withLock { $0.responses[number] }
     }
 

@@ -98,7 +98,7 @@ extension TransitionRelation {
                 switch cache.response(reply.response) {
                 case .found(let object): return object
                 case .absent: return Object()
-                case .written, .failed: return nil
+                case .written, .returned, .failed: return nil
                 }
             }
             let busy = (0..<ModelState.nodeCount * ModelState.nodeCount).first { isBusy($0, of: state) }

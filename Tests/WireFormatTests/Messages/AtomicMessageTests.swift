@@ -55,21 +55,14 @@ import WireFormat
         #expect(try PeerRequest(decoding: &expected) == forward)
     }
 
-    @Test func `a program can relay an operation through the public types`() throws {
+    @Test func `an operation comes back, sent directly or forwarded`() throws {
         let command = AtomicCommand(AtomicOperation(.increment(1)), on: Self.key, timeout: 5_000_000)
         let forward = PeerRequest.coordinate(
             .atomic(command), view: PlacementView(epoch: RingEpoch(measure: 1, digest: 2), fingerprint: 3), lease: nil)
         let (direct, forwarded) = (encoded(KeyRequest.atomic(command).encode), encoded(forward.encode))
-        #expect(try KeyRequest(Request.decoded(direct)) == .atomic(command))
-        #expect(try encoded(Request.decoded(direct).encode) == direct)
-        #expect(try encoded(ReplicaRequest.decoded(forwarded).encode) == forwarded)
-    }
-
-    @Test func `a program that takes a relayed operation for a plain write stores nothing`() {
-        let put = PutRequest(.atomic(AtomicCommand(AtomicOperation(.increment(1)), on: Self.key)))
-        let dot = Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 1)
-        let written = Object(Sibling(dot: dot, timestamp: .zero, content: .value(Self.value, contentType: "")))
-        #expect(!put.precondition.holds(for: Object(), at: 0) && !put.precondition.holds(for: written, at: 0))
+        #expect(try KeyRequest.decoded(direct) == .atomic(command))
+        #expect(try encoded(KeyRequest.decoded(direct).encode) == direct)
+        #expect(try encoded(PeerRequest.decoded(forwarded).encode) == forwarded)
     }
 
     @Test func `exchanges and their answers`() throws {

@@ -64,9 +64,9 @@ import WireFormat
     }
 
     @Test func `requests`() throws {
-        try expect(Request.get(GetRequest(key: Self.key)), "01 20", Self.keyBytes)
+        try expect(KeyRequest.get(GetRequest(key: Self.key)), "01 20", Self.keyBytes)
         try expect(
-            Request.get(
+            KeyRequest.get(
                 GetRequest(
                     key: Self.key,
                     options: RequestOptions(
@@ -74,34 +74,35 @@ import WireFormat
                         durableWrite: .count(1),
                         sloppy: false, timeout: 1000))),
             "01 5f 10 20 21 22 01 e807", Self.keyBytes)
-        try expect(Request.get(GetRequest(key: Self.key, options: .local)), "01 23 23 23", Self.keyBytes)
+        try expect(KeyRequest.get(GetRequest(key: Self.key, options: .local)), "01 23 23 23", Self.keyBytes)
         let value = Sibling.Content.value(ByteBuffer(string: "v"), contentType: "t")
-        try expect(Request.put(PutRequest(key: Self.key, content: value)), "02 20", Self.keyBytes, "01 01 74 01 76")
-        try expect(Request.put(PutRequest(key: Self.key, content: .tombstone)), "02 20", Self.keyBytes, "00")
+        try expect(KeyRequest.put(PutRequest(key: Self.key, content: value)), "02 20", Self.keyBytes, "01 01 74 01 76")
+        try expect(KeyRequest.put(PutRequest(key: Self.key, content: .tombstone)), "02 20", Self.keyBytes, "00")
         try expect(
-            Request.put(
+            KeyRequest.put(
                 PutRequest(
                     key: Self.key, content: value, seeing: .seen(Self.context),
                     precondition: .unchanged(since: CausalContext()), expiry: .at(milliseconds: 9), returnsObject: true)
             ),
             "02 20", Self.keyBytes, "1f 0000000000000009", Self.contextBytes, "00 01 74 01 76")
         try expect(
-            Request.put(PutRequest(key: Self.key, content: .tombstone, expiry: .after(milliseconds: 9))),
+            KeyRequest.put(PutRequest(key: Self.key, content: .tombstone, expiry: .after(milliseconds: 9))),
             "02 20", Self.keyBytes, "40 0000000000000009")
         try expect(
-            Request.put(PutRequest(key: Self.key, content: .tombstone, precondition: .absent)),
+            KeyRequest.put(PutRequest(key: Self.key, content: .tombstone, precondition: .absent)),
             "02 20", Self.keyBytes, "20")
         try expect(
-            Request.put(PutRequest(key: Self.key, content: .tombstone, seeing: .seen(.init()), precondition: .present)),
+            KeyRequest.put(
+                PutRequest(key: Self.key, content: .tombstone, seeing: .seen(.init()), precondition: .present)),
             "02 20", Self.keyBytes, "32 00")
     }
 
     @Test func `responses`() throws {
-        try expect(Response.found(Self.object), "01", Self.objectBytes)
-        try expect(Response.absent, "02")
-        try expect(Response.written(dot: Self.dot, object: nil), "03", Self.dotBytes)
-        try expect(Response.written(dot: Self.dot, object: Self.object), "04", Self.dotBytes, Self.objectBytes)
-        try expect(Response.failed(.preconditionFailed), "05 06")
+        try expect(KeyResponse.found(Self.object), "01", Self.objectBytes)
+        try expect(KeyResponse.absent, "02")
+        try expect(KeyResponse.written(dot: Self.dot, object: nil), "03", Self.dotBytes)
+        try expect(KeyResponse.written(dot: Self.dot, object: Self.object), "04", Self.dotBytes, Self.objectBytes)
+        try expect(KeyResponse.failed(.preconditionFailed), "05 06")
     }
 
     @Test func `failures`() throws {
@@ -130,49 +131,55 @@ import WireFormat
         try expect(RequestFailure.tooLarge(limit: 1 << 20), "04 808040")
         try expect(RequestFailure.tooManySiblings(limit: 64), "05 40")
         try expect(RequestFailure.preconditionFailed, "06")
-        try expect(RequestFailure.invalid("no"), "07 02 6e6f")
+        try expect(RequestFailure.invalid("no"), "07 02 6e6f", "1c 0001 00")
+        try expectPlain(RequestFailure.invalid("no"), "07 02 6e6f", read: .invalid("no"))
+        try expect(ListResponse.failure(.invalid("no")), "02", "07 02 6e6f")
         try expect(RequestFailure.storage("é", outcome: .unknown), "08 01 02 c3a9")
     }
 
     @Test func `replica requests`() throws {
-        try expect(ReplicaRequest.read(key: Self.key, view: Self.view), "01", Self.viewBytes, Self.keyBytes)
+        try expect(PeerRequest.read(key: Self.key, view: Self.view), "01", Self.viewBytes, Self.keyBytes)
         try expect(
-            ReplicaRequest.store(key: Self.key, object: Self.object, purpose: .write(Self.view)),
+            PeerRequest.store(key: Self.key, object: Self.object, purpose: .write(Self.view)),
             "02", Self.viewBytes, Self.keyBytes, Self.objectBytes)
         try expect(
-            ReplicaRequest.store(key: Self.key, object: Self.object, purpose: .fallback),
+            PeerRequest.store(key: Self.key, object: Self.object, purpose: .fallback),
             "03", Self.keyBytes, Self.objectBytes)
         try expect(
-            ReplicaRequest.store(key: Self.key, object: Self.object, purpose: .repair),
+            PeerRequest.store(key: Self.key, object: Self.object, purpose: .repair),
             "04", Self.keyBytes, Self.objectBytes)
         try expect(
-            ReplicaRequest.coordinate(PutRequest(key: Self.key, content: .tombstone), view: Self.view, lease: nil),
+            PeerRequest.coordinate(.plain(PutRequest(key: Self.key, content: .tombstone)), view: Self.view, lease: nil),
             "05", Self.viewBytes, "20", Self.keyBytes, "00")
         let lease = WriteLease(start: Self.time, duration: 0x0203)
         try expect(
-            ReplicaRequest.coordinate(PutRequest(key: Self.key, content: .tombstone), view: Self.view, lease: lease),
+            PeerRequest.coordinate(
+                .plain(PutRequest(key: Self.key, content: .tombstone)), view: Self.view, lease: lease),
             "06", Self.viewBytes, Self.timeBytes, "0000000000000203", "20", Self.keyBytes, "00")
-        try expect(ReplicaRequest.time, "07")
+        try expect(PeerRequest.time, "07")
     }
 
     @Test func `replica responses`() throws {
-        try expect(ReplicaResponse.copy(Self.object), "01", Self.objectBytes)
-        try expect(ReplicaResponse.copy(nil), "02")
-        try expect(ReplicaResponse.stored(durable: true), "03")
-        try expect(ReplicaResponse.stored(durable: false), "04")
-        let written = Response.written(dot: Self.dot, object: nil)
-        try expect(ReplicaResponse.coordinated(written, at: nil), "05 03", Self.dotBytes)
-        try expect(ReplicaResponse.coordinated(written, at: Self.time), "09", Self.timeBytes, "03", Self.dotBytes)
+        try expect(PeerResponse.copy(Self.object), "01", Self.objectBytes)
+        try expect(PeerResponse.copy(nil), "02")
+        try expect(PeerResponse.stored(durable: true), "03")
+        try expect(PeerResponse.stored(durable: false), "04")
+        let written = KeyResponse.written(dot: Self.dot, object: nil)
+        try expect(PeerResponse.coordinated(written, at: nil), "05 03", Self.dotBytes)
+        try expect(PeerResponse.coordinated(written, at: Self.time), "09", Self.timeBytes, "03", Self.dotBytes)
         try expectPlain(
-            ReplicaResponse.coordinated(written, at: Self.time), "05 03", Self.dotBytes,
+            PeerResponse.coordinated(written, at: Self.time), "05 03", Self.dotBytes,
             read: .coordinated(written, at: nil))
-        try expect(ReplicaResponse.tooLate(Self.time), "0a", Self.timeBytes)
-        try expect(ReplicaResponse.time(Self.time), "0b", Self.timeBytes)
-        try expect(ReplicaResponse.differentView(Self.epoch), "06", Self.epochBytes)
-        try expect(ReplicaResponse.busy, "07")
-        try expect(ReplicaResponse.failed, "08")
-        try expect(ReplicaResponse.damaged, "08 06 0000")
-        try expectPlain(ReplicaResponse.damaged, "08", read: .failed)
+        try expect(PeerResponse.tooLate(Self.time), "0a", Self.timeBytes)
+        try expect(PeerResponse.time(Self.time), "0b", Self.timeBytes)
+        try expect(PeerResponse.differentView(Self.epoch), "06", Self.epochBytes)
+        try expect(PeerResponse.busy, "07")
+        try expect(PeerResponse.storedButUnseen, "07 26 0000")
+        try expect(PeerResponse.same, "0c")
+        try expect(PeerResponse.lacksRoom, "08 1b 0000")
+        try expect(PeerResponse.failed, "08")
+        try expect(PeerResponse.damaged, "08 06 0000")
+        try expectPlain(PeerResponse.damaged, "08", read: .failed)
     }
 
     @Test func `handoff requests`() throws {
@@ -319,7 +326,7 @@ import WireFormat
         let survey = StoreSurvey(
             generation: generation, condition: .suspended, incidents: 3, sequence: 4, used: Self.holdings)
         try expect(HandoffResponse.inspected(.surveyed(survey)), "08 07 ac02 02 03 04", Self.holdingsBytes)
-        let store = ReplicaRequest.store(key: Self.key, object: Self.object, purpose: .repair, generation: generation)
+        let store = PeerRequest.store(key: Self.key, object: Self.object, purpose: .repair, generation: generation)
         try expect(store, "04", Self.keyBytes, Self.objectBytes, "0d 0002 ac02")
         try expect(ClusterRequest.quarantine(ByteBuffer(string: "{}")), "0a 02 7b7d")
 

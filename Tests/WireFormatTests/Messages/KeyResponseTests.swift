@@ -4,7 +4,7 @@ import StateMachines
 import Testing
 import WireFormat
 
-/// What the types inside a node become on the wire, for this release and for earlier ones.
+/// The responses and failures that have no tag of their own.
 @Suite struct KeyResponseTests {
     private static let dot = Dot(actor: ActorID(node: NodeID(high: 1, low: 2), epoch: 1), counter: 3)
     private static let value = ByteBuffer(string: "v")
@@ -14,34 +14,61 @@ import WireFormat
         encoded { response.encode(into: &$0, isExtended: isExtended) }
     }
 
-    @Test(arguments: [
-        (KeyFailure.denied("no"), "denied: no"), (.unsupported(.atomicOperations, "no"), "atomic operations: no"),
-        (.unsupported(.keyQueries, "no"), "ordered listings and feeds: no"),
-        (.valueIsStructured, "the value is a collection of the Redis port"), (.invalid("no"), "no"),
-    ])
-    func `a failure keeps its released text, by which it is known without its code`(failure: KeyFailure, text: String)
-        throws
-    {
-        var (withCode, again, without) = (
-            sent(.failed(failure)), sent(.failed(failure)), sent(.failed(failure), isExtended: false)
-        )
-        #expect(try Response(decoding: &withCode) == .failed(.invalid(text)))
-        #expect(
-            try [KeyResponse(decoding: &again), KeyResponse(decoding: &without)] == [
-                .failed(failure), .failed(failure),
-            ])
-    }
-
-    @Test(arguments: [
-        (KeyFailure.invalid("no"), "00"), (.denied("no"), "01"), (.unsupported(.atomicOperations, "no"), "02"),
-        (.unsupported(.keyQueries, "no"), "03"), (.timeIsDisputed, "04"), (.valueIsStructured, "05"),
-        (.full("no", outcome: .unknown), "06"),
-    ])
-    func `each code keeps its byte, which follows the released form`(failure: KeyFailure, code: String) {
-        var expected = encoded { Response.failed(RequestFailure(failure)).encode(into: &$0, isExtended: false) }
+    /// Clients of release 0.8 recognize the failures by these texts, and nodes by these codes.
+    @Test(
+        arguments: [
+            (RequestFailure.invalid("no"), "no", "00"), (.denied("no"), "denied: no", "01"),
+            (.unsupported(.atomicOperations, "no"), "atomic operations: no", "02"),
+            (.unsupported(.keyQueries, "no"), "ordered listings and feeds: no", "03"),
+            (
+                .timeIsDisputed,
+                "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the "
+                    + "wrong clock, or start the members that are down (toystore status names them)", "04"
+            ),
+            (.valueIsStructured, "the value is a collection of the Redis port", "05"),
+        ] as [(RequestFailure, String, String)])
+    func `a failure without a tag is an invalid one with its text and its code`(
+        failure: RequestFailure, text: String, code: String
+    ) throws {
+        var expected = bytes("05 07")
+        expected.writePrefixed(text)
         #expect(sent(.failed(failure), isExtended: false) == expected)
+        #expect(try KeyResponse.decoded(expected) == .failed(.invalid(text)), "the text alone decides nothing")
         expected.writeImmutableBuffer(bytes("1c 0001" + code))
         #expect(sent(.failed(failure)) == expected)
+        #expect(try KeyResponse.decoded(expected) == .failed(failure))
+    }
+
+    @Test func `a lack of room is a failure of the storage with a code`() throws {
+        let (response, golden) = (
+            KeyResponse.failed(.full("no", outcome: .unknown)), bytes("05 08 01 02 6e6f 1c 0001 06")
+        )
+        #expect(try sent(response) == golden && KeyResponse.decoded(golden) == response)
+    }
+
+    @Test func `a code of a later release leaves a failure what its tag says`() throws {
+        #expect(try RequestFailure.decoded(bytes("07 02 6e6f 1c 0001 7f")) == .invalid("no"))
+        #expect(try RequestFailure.decoded(bytes("08 00 02 6e6f 1c 0001 7f")) == .storage("no", outcome: .notApplied))
+    }
+
+    @Test func `what an operation returns is the only value of an object`() {
+        #expect(sent(.returned(Self.value, dot: Self.dot)) == sent(.written(dot: Self.dot, object: Self.object)))
+        let first = Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1)
+        let carrier = Object(Sibling(dot: first, timestamp: .zero, content: .value(Self.value, contentType: "")))
+        #expect(sent(.returned(Self.value, dot: nil)) == sent(.found(carrier)))
+    }
+
+    @Test func `a copy without a vote and a farewell have the tags of other answers`() {
+        func sent(_ response: PeerResponse) -> ByteBuffer { encoded(response.encode) }
+        let time = NodeTime(bootID: 1, instant: .zero)
+        #expect(sent(.nonVotingCopy(nil)) == bytes("05 02"))
+        #expect(sent(.nonVotingCopy(Self.object)) == sent(.coordinated(.found(Self.object), at: nil)))
+        #expect(sent(.farewell(time)) == sent(.tooLate(time)))
+    }
+
+    @Test func `a member of the previous release reports unseen writes with a copy`() throws {
+        var copy = encoded(PeerResponse.copy(Self.object).encode)
+        #expect(try PeerResponse(decoding: &copy, to: .write) == .storedButUnseen)
     }
 
     @Test func `the code decides, not the text`() throws {

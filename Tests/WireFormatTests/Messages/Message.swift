@@ -23,15 +23,26 @@ extension Message {
 }
 
 // These have extension fields, which all tests write, except those for receivers that do not read them.
-extension Response: Message {
+extension KeyResponse: Message {
+    var isCanonical: Bool { if case .failed(let failure) = self { failure.isCanonical } else { true } }
     func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
     func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
 }
 extension RequestFailure: Message {
+    /// The text of these is made from their extension field, whatever text has come with it.
+    var isCanonical: Bool {
+        switch self {
+        case .denied, .unsupported, .timeIsDisputed, .valueIsStructured: false
+        default: true
+        }
+    }
     func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
     func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
 }
-extension ReplicaResponse: Message {
+extension PeerResponse: Message {
+    /// In the answer to a forwarded write, no tag has a second meaning.
+    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { try self.init(decoding: &buffer, to: .forward) }
+    var isCanonical: Bool { if case .coordinated(let response, _) = self { response.isCanonical } else { true } }
     func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
     func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
 }
@@ -55,7 +66,6 @@ extension HandoffResponse: Message {
     }
 }
 
-extension Request: Message {}
 extension KeyRequest: Message {}
 extension Exchange: Message {
     func encodePlain(into buffer: inout ByteBuffer) {
@@ -69,7 +79,7 @@ extension ExchangeAnswer: Message {
         (self == .lacksRoom || self == .lacksRecords ? .abstains : self).encode(into: &buffer)
     }
 }
-extension ReplicaRequest: Message {}
+extension PeerRequest: Message {}
 extension HandoffRequest: Message {
     func encodePlain(into buffer: inout ByteBuffer) {
         guard case .pull(var request) = self else { return encode(into: &buffer) }

@@ -23,11 +23,11 @@ struct MessageGenerator {
         ]
     }
 
-    mutating func request() -> Request {
+    mutating func request() -> KeyRequest {
         coin() ? .get(GetRequest(key: key(), options: options())) : .put(put())
     }
 
-    mutating func response() -> Response {
+    mutating func response() -> KeyResponse {
         switch random.below(4) {
         case 0: .found(object())
         case 1: .absent
@@ -38,7 +38,11 @@ struct MessageGenerator {
 
     mutating func failure() -> RequestFailure {
         let outcome: RequestFailure.Outcome = coin() ? .unknown : .notApplied
-        return switch random.below(9) {
+        return switch random.below(14) {
+        case 9: .denied(text(below: 200))
+        case 10: .unsupported(coin() ? .atomicOperations : .keyQueries, text(below: 200))
+        case 11: coin() ? .timeIsDisputed : .valueIsStructured
+        case 12: .full(text(below: 200), outcome: outcome)
         case 8: .unattainable(coin() ? .pr : .dw, required: count(), replicas: count())
         case 0:
             .unavailable(
@@ -57,7 +61,7 @@ struct MessageGenerator {
 
     mutating func missing() -> MissingMember { MissingMember(id: node(), name: text(below: 10)) }
 
-    mutating func replicaRequest() -> ReplicaRequest {
+    mutating func replicaRequest() -> PeerRequest {
         switch random.below(6) {
         case 4: .time
         case 0: .read(key: key(), view: view())
@@ -66,11 +70,11 @@ struct MessageGenerator {
         case 3: .store(key: key(), object: object(), purpose: .repair)
         default:
             .coordinate(
-                put(), view: view(), lease: coin() ? WriteLease(start: time(), duration: Int64(count())) : nil)
+                .plain(put()), view: view(), lease: coin() ? WriteLease(start: time(), duration: Int64(count())) : nil)
         }
     }
 
-    mutating func replicaResponse() -> ReplicaResponse {
+    mutating func replicaResponse() -> PeerResponse {
         switch random.below(9) {
         case 6: .tooLate(time())
         case 7: .time(time())

@@ -14,10 +14,10 @@ import WireFormat
             (0, DecodingFailure.invalid("key")), (1, nil), (4096, nil), (4097, .tooLarge("key", limit: 4096)),
         ] {
             let key = ByteBuffer(repeating: 7, count: count)
-            expect(Request.get(GetRequest(key: key)), failure)
-            expect(Request.put(PutRequest(key: key, content: .tombstone)), failure)
-            expect(ReplicaRequest.read(key: key, view: Golden.view), failure)
-            expect(ReplicaRequest.store(key: key, object: Golden.object, purpose: .repair), failure)
+            expect(KeyRequest.get(GetRequest(key: key)), failure)
+            expect(KeyRequest.put(PutRequest(key: key, content: .tombstone)), failure)
+            expect(PeerRequest.read(key: key, view: Golden.view), failure)
+            expect(PeerRequest.store(key: key, object: Golden.object, purpose: .repair), failure)
             expect(
                 HandoffRequest.deliver(entries: [TransferEntry(key: key, object: Object())], epoch: .zero), failure)
             expect(ClusterRequest.locate(key: key), failure)
@@ -32,28 +32,33 @@ import WireFormat
                 seeing: .seen(CausalContext()), as: ActorID(node: NodeID(high: 0, low: node), epoch: 1))
         }
         #expect(object.siblings.count == 100)
-        expect(ReplicaRequest.store(key: Golden.key, object: object, purpose: .repair), nil)
-        expect(ReplicaResponse.copy(object), nil)
+        expect(PeerRequest.store(key: Golden.key, object: object, purpose: .repair), nil)
+        expect(PeerResponse.copy(object), nil)
         expect(HandoffRequest.deliver(entries: [TransferEntry(key: Golden.key, object: object)], epoch: .zero), nil)
     }
 
     @Test func `an invalid number of replicas is rejected, not changed into another`() {
         for count: UInt8 in [0, 17, 32, 33, 34, 35, 255] {
             let options = RequestOptions(read: .count(count))
-            expect(Request.get(GetRequest(key: Golden.key, options: options)), .invalid("number of replicas"))
+            expect(KeyRequest.get(GetRequest(key: Golden.key, options: options)), .invalid("number of replicas"))
         }
     }
 
     @Test(arguments: [4, 8, 16] as [UInt8])
     func `PR, PW and DW cannot be local`(bit: UInt8) {
         #expect(throws: DecodingFailure.invalid("number of replicas")) {
-            try Request.decoded(ByteBuffer(bytes: [1, bit, 35, 1, 107]))
+            try KeyRequest.decoded(ByteBuffer(bytes: [1, bit, 35, 1, 107]))
         }
+    }
+
+    @Test func `a local PR, PW or DW is written as a majority, which every node reads`() {
+        let options = RequestOptions(primaryRead: .local, primaryWrite: .local, durableWrite: .local)
+        #expect(encoded(options.encode) == bytes("3c 21 21 21"))
     }
 
     @Test func `a negative timeout decodes as zero`() throws {
         let request = GetRequest(key: Golden.key, options: RequestOptions(timeout: -5))
-        #expect(try Request.decoded(encoded(Request.get(request).encode)).options.timeout == 0)
+        #expect(try KeyRequest.decoded(encoded(KeyRequest.get(request).encode)).options.timeout == 0)
     }
 
     @Test func `texts and lists of a failure are truncated at their limits`() throws {
@@ -131,16 +136,16 @@ import WireFormat
             ("44 0000000000000001", "expiry"),
         ] {
             #expect(throws: DecodingFailure.invalid(failure)) {
-                try Request.decoded(bytes("02 20" + Golden.keyBytes + put))
+                try KeyRequest.decoded(bytes("02 20" + Golden.keyBytes + put))
             }
         }
     }
 
     @Test func `decoded values share the memory of the received buffer`() throws {
         let value = ByteBuffer(repeating: 9, count: 100)
-        let request = Request.put(PutRequest(key: Golden.key, content: .value(value, contentType: "")))
+        let request = KeyRequest.put(PutRequest(key: Golden.key, content: .value(value, contentType: "")))
         let received = encoded(request.encode)
-        guard case .put(let put) = try Request.decoded(received), case .value(let slice, _) = put.content else {
+        guard case .put(let put) = try KeyRequest.decoded(received), case .value(let slice, _) = put.content else {
             Issue.record("not a put of a value")
             return
         }

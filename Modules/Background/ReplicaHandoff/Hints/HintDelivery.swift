@@ -1,4 +1,4 @@
-package import Ring
+import Ring
 public import StateMachines
 
 /// Sends nodes the writes that they missed, once they can be reached again, and then deletes the hints.

@@ -1,4 +1,4 @@
-package import Ring
+import Ring
 
 /// A request of reaping, repair or a listing to a member, with the type of its answer.
 ///

@@ -94,7 +94,8 @@ package struct ImportRun {
                 return .done(try await key.write(to: client, replacing: replaces, options: options, at: time))
             } catch {
                 switch error {
-                case .tooLarge, .invalid, .failed(.tooLarge), .failed(.invalid), .failed(.tooManySiblings):
+                case .tooLarge, .invalid, .failed(.tooLarge), .failed(.invalid), .failed(.tooManySiblings),
+                    .failed(.denied), .failed(.unsupported), .failed(.timeIsDisputed), .failed(.valueIsStructured):
                     let cause = "cannot \(purpose): \(error). \(error.advice)"
                     return .rejected(
                         line: key.line, ExportReader.failure(ofLine: key.line, cause, status: error.status))

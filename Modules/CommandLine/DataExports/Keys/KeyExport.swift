@@ -164,7 +164,7 @@ package struct KeyExport: Sendable {
     /// Returns the line of a key, or `nil` if a read finds no value.
     private func line(of key: Key, at sites: Sites) async throws(CommandFailure) -> String? {
         let read = try await bulk.attempt(to: "read \(key.quoted)") { (client) async throws(ClientFailure) in
-            while options.readLevel == nil, options.primaryRead == nil,
+            while options.read == nil, options.primaryRead == nil,
                 let wide = sites.reads.withLock({ $0.options(for: key.bytes) })
             {
                 do throws(ClientFailure) {

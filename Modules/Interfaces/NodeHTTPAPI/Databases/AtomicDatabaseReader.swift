@@ -50,7 +50,7 @@ struct AtomicDatabaseReader {
     func run(_ work: DatabaseStep.Work) async throws -> RedisReply {
         var program: ByteBuffer = ByteBuffer()
         DatabaseStep(work, in: number, options: [.readOnly, .brief]).encode(into: &program)
-        let timeout: Duration = gate.writeTerms.map { .nanoseconds($0().timeout) } ?? RequestOptions.standardTimeout
+        let timeout: Duration = .nanoseconds(gate.writeTerms().timeout)
         let request: GroupRequest = GroupRequest(program: program, isRead: true, timeout: timeout)
         let result: Result<GroupOutcome, GateRefusal> = try await withCallback { done in
             eventLoop.execute {

@@ -33,7 +33,7 @@ final class HTTPSession {
     /// Asks the node for room for a large body. `refuse` makes the response if there is none.
     func room(
         forBodyOf length: Int, isForKeys: Bool, timeout: Int64? = nil, with responder: APIResponder,
-        refuse: @escaping @Sendable (KeyFailure) -> Reply
+        refuse: @escaping @Sendable (RequestFailure) -> Reply
     ) -> BodyRoom {
         guard let line else { return .available }
         @Sendable func refusal(_ passage: WaitingLine.Passage<Void>) -> Reply? {

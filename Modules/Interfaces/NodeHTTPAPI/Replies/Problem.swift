@@ -20,7 +20,7 @@ struct Problem: Error, Equatable {
     /// The limit that was exceeded, in its own unit.
     var limit: Int?
     /// Whether a write may have taken effect; `nil` for a read.
-    var outcome: KeyFailure.Outcome?
+    var outcome: RequestFailure.Outcome?
     /// The query parameter, header or JSON key that is wrong, or whose condition does not hold.
     var parameter: String?
     /// When to retry, in milliseconds.
@@ -120,7 +120,7 @@ extension Problem {
 
 extension Problem {
     /// Creates the problem for a failed write. If its condition does not hold, it says which.
-    init(_ failure: KeyFailure, of put: PutRequest) {
+    init(_ failure: RequestFailure, of put: PutRequest) {
         self.init(failure, isWrite: true)
         guard failure == .preconditionFailed else { return }
         switch put.precondition {
@@ -149,7 +149,7 @@ extension Problem {
     }
 
     /// Creates the problem for a failure of the store. Only writes have an outcome.
-    init(_ failure: KeyFailure, isWrite: Bool) {
+    init(_ failure: RequestFailure, isWrite: Bool) {
         let detail = failure.description
         switch failure {
         case .unavailable(let required, let available, let missing, _):

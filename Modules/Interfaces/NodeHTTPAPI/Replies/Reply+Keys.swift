@@ -11,7 +11,7 @@ extension Reply {
         case .success(let page):
             self.init(.ok, json: KeyList(page, note: note), type: asLine ? MediaType.lines : "application/json")
             if asLine { body.writeStaticString("\n") }
-        case .failure(let failure): self.init(Problem(KeyFailure(failure), isWrite: false))
+        case .failure(let failure): self.init(Problem(failure, isWrite: false))
         }
         fields[.vary] = "Accept"
     }

@@ -102,8 +102,8 @@ struct QueryParameters {
     mutating func set(_ name: Name, to value: String, limits: HTTPAPIConfiguration) throws(Problem) {
         guard seen.insert(name).inserted else { throw .invalid(name.rawValue, "given twice") }
         switch name {
-        case .r: options.readLevel = try level(name, value)
-        case .w: options.writeLevel = try level(name, value)
+        case .r: options.read = try level(name, value)
+        case .w: options.write = try level(name, value)
         case .pr: options.primaryRead = try quorum(name, value)
         case .pw: options.primaryWrite = try quorum(name, value)
         case .dw: options.durableWrite = try quorum(name, value)
@@ -158,8 +158,8 @@ struct QueryParameters {
         throw .invalid("action", "must be one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
     }
 
-    private func level(_ name: Name, _ value: String) throws(Problem) -> QuorumLevel {
-        guard let level = QuorumLevel(value) else {
+    private func level(_ name: Name, _ value: String) throws(Problem) -> QuorumSize {
+        guard let level = QuorumSize(value) else {
             throw .invalid(
                 name.rawValue,
                 "must be a number from 1 to \(QuorumSize.limit), quorum, local, all or one, not \(value)")
@@ -168,7 +168,7 @@ struct QueryParameters {
     }
 
     private func quorum(_ name: Name, _ value: String) throws(Problem) -> QuorumSize {
-        guard QuorumLevel(value) != .local else {
+        guard QuorumSize(value) != .local else {
             throw .invalid(
                 name.rawValue,
                 "cannot be local: give \(name == .pr ? "r" : "w")=local, and it counts the owners in this node's zone")

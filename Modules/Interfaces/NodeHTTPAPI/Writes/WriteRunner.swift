@@ -16,7 +16,7 @@ struct WriteRunner {
         _ write: KeyWrite, at gate: Gate, in client: RequestContext,
         completion: @escaping @Sendable (WriteAnswer) -> Void
     ) {
-        var steps: WriteSteps = WriteSteps(write: write, terms: gate.writeTerms?())
+        var steps: WriteSteps = WriteSteps(write: write, terms: gate.writeTerms())
         let first: WriteSteps.Step = steps.begin()
         WriteRunner(gate: gate, client: client, completion: completion).perform(first, of: steps)
     }

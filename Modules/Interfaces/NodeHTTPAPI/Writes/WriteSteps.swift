@@ -19,11 +19,10 @@ struct WriteSteps {
     }
 
     private let write: KeyWrite
-    /// `nil` if the service has no atomic operations.
-    private let terms: WriteTerms?
+    private let terms: WriteTerms
     private var stage: Stage = .plain
 
-    init(write: KeyWrite, terms: WriteTerms?) {
+    init(write: KeyWrite, terms: WriteTerms) {
         (self.write, self.terms) = (write, terms)
     }
 
@@ -33,7 +32,7 @@ struct WriteSteps {
     mutating func begin() -> Step {
         if let problem = flawOfIncrement { return .answer(WriteAnswer(content: .problem(problem.notApplied()))) }
         do {
-            guard try put.isAtomic(wanted: write.increment == nil ? write.atomic : true, owners: terms?.owners) else {
+            guard try put.isAtomic(wanted: write.increment == nil ? write.atomic : true, owners: terms.owners) else {
                 return .send(.put(put))
             }
             stage = .atomic
@@ -56,7 +55,7 @@ struct WriteSteps {
         case .failed(.preconditionFailed) where put.content == .tombstone && put.precondition != .present:
             guard put.precondition != .none else { return answer(.written(context: nil)) }
             stage = .read
-            let timeout: Int64? = (put.options.timeout ?? terms?.timeout).map { max($0 - elapsed, 1_000_000) }
+            let timeout: Int64 = max((put.options.timeout ?? terms.timeout) - elapsed, 1_000_000)
             let options = RequestOptions(read: .quorum, sloppy: false, timeout: timeout)
             return .send(.get(GetRequest(key: put.key, options: options)))
         case .failed(let failure):
@@ -110,7 +109,7 @@ struct WriteSteps {
         return answer(.written(context: object.isEmpty ? nil : ContextToken(reading: object, key: put.key).text))
     }
 
-    private func answer(_ failure: KeyFailure) -> Step {
+    private func answer(_ failure: RequestFailure) -> Step {
         var problem = Problem(failure, of: put)
         switch failure {
         case .invalid where write.increment != nil, .valueIsStructured where write.increment != nil:
@@ -135,8 +134,6 @@ extension Problem {
         let other: String = mayBePlain ? ". With atomic=false, only one owner checks the condition" : ""
         self =
             switch obstacle {
-            case .noAtomicOperations:
-                .invalid("atomic", "the service behind this port has no atomic operations\(other)")
             case .quorum(let parameter, let majority, let owners):
                 .invalid(
                     "\(parameter)",

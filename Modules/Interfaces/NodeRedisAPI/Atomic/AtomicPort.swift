@@ -39,7 +39,7 @@ final class AtomicPort: Sendable {
 
     init(behind gate: Gate, monitors: SubscriptionTable, wallClock: @escaping @Sendable () -> UInt64) {
         (self.gate, self.monitors, self.wallClock) = (gate, monitors, wallClock)
-        timeout = gate.writeTerms.map { .nanoseconds($0().timeout) } ?? RequestOptions.standardTimeout
+        timeout = .nanoseconds(gate.writeTerms().timeout)
     }
 
     var blockedCount: Int { blocked.withLock { $0.count } }
@@ -128,7 +128,7 @@ final class AtomicPort: Sendable {
 
 extension Reply {
     /// Creates the reply to a `PUBLISH` whose transaction has been applied, and must not be repeated.
-    fileprivate init(published result: Result<Int, KeyFailure>) {
+    fileprivate init(published result: Result<Int, RequestFailure>) {
         self =
             switch result {
             case .success(let count): .integer(count)

@@ -90,7 +90,7 @@ struct AtomicServerCommands {
             throw CommandError("timeout is not an integer or out of range")
         }
         guard timeout >= 0 else { throw CommandError("timeout is negative") }
-        return .integer(min(max(wanted, 0), (api.gate.writeTerms?().owners ?? 1) / 2))
+        return .integer(min(max(wanted, 0), api.gate.writeTerms().owners / 2))
     }
 
     // MARK: Settings

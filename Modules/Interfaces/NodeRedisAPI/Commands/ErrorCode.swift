@@ -17,7 +17,7 @@ enum ErrorCode: String {
     /// The command has had no effect, because too few replicas have answered. Clients repeat it.
     case clusterDown = "CLUSTERDOWN"
 
-    init(_ failure: KeyFailure) {
+    init(_ failure: RequestFailure) {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: .uncertain

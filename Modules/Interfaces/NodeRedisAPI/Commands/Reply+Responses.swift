@@ -12,7 +12,7 @@ extension Reply {
     }
 
     /// Creates the error for a failed request.
-    init(_ failure: KeyFailure) {
+    init(_ failure: RequestFailure) {
         if case .denied(let reason) = failure {
             self = .error("NOPERM \(reason)")
         } else {
@@ -21,7 +21,7 @@ extension Reply {
     }
 
     /// Creates the error for a failed atomic operation, which begins with its outcome unless Redis has a text for it.
-    init(ofAtomicOperation failure: KeyFailure) {
+    init(ofAtomicOperation failure: RequestFailure) {
         self =
             switch failure {
             case _ where failure.outcome == .unknown: Reply(.uncertain, "outcome unknown: \(failure)")

@@ -23,9 +23,9 @@ extension RedisConnection {
     /// Publishes a message, and later calls `finish` with the reply, on the event loop.
     func publish(
         _ message: ChannelMessage, by caller: Requester?, on eventLoop: any EventLoop,
-        finish: @escaping (Reply, KeyFailure?) -> Void
+        finish: @escaping (Reply, RequestFailure?) -> Void
     ) {
-        let bound: NIOLoopBound<(Result<Int, KeyFailure>) -> Void> = NIOLoopBound(
+        let bound: NIOLoopBound<(Result<Int, RequestFailure>) -> Void> = NIOLoopBound(
             { result in
                 switch result {
                 case .success(let count): finish(.integer(count), nil)

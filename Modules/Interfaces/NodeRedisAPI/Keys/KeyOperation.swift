@@ -31,7 +31,7 @@ struct KeyOperation {
     /// What decides whether the operation overlaps with others.
     var kind: OperationOrder.Kind
     /// The outcome of a write that has failed and may still take effect, by itself or because clients repeat it.
-    private(set) var unsettledOutcome: KeyFailure.Outcome?
+    private(set) var unsettledOutcome: RequestFailure.Outcome?
     /// Whether a request has had an effect, or may have.
     private(set) var mayHaveWritten = false
     /// Whether a read has found a value; `nil` for other operations.
@@ -132,7 +132,7 @@ struct KeyOperation {
         }
     }
 
-    private mutating func result(after failure: KeyFailure) -> Reply {
+    private mutating func result(after failure: RequestFailure) -> Reply {
         if failure.outcome == .unknown { mayHaveWritten = true }
         if kind != .read, [.uncertain, .tryAgain, .clusterDown].contains(ErrorCode(failure)) {
             unsettledOutcome = failure.outcome

@@ -65,7 +65,7 @@ struct Listing: Sendable {
         let query = Command.Query.list(self) { response in
             switch response {
             case .success(let page): next(page)
-            case .failure(let failure): .reply(Reply(KeyFailure(failure)))
+            case .failure(let failure): .reply(Reply(failure))
             }
         }
         return .query(query)

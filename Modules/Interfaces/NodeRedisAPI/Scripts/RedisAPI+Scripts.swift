@@ -9,7 +9,7 @@ extension RedisAPI {
         configuration.performWithoutKey { [self] in
             let interpreter = RedisInterpreter.limited(to: configuration.scriptTimeLimit)
             var state = ProgramState(nil, wall: wallClock(), valueByteLimit: gate.valueByteLimit)
-            do throws(KeyFailure) {
+            do throws(RequestFailure) {
                 completion(Reply(output: try interpreter(program.encoded(), &state)))
             } catch {
                 completion(Reply(ofAtomicOperation: error))

@@ -24,7 +24,7 @@ struct ReadOnlyTransaction: Sendable {
         }
     }
 
-    private func reply(for state: ProgramState, within limit: Duration) throws(KeyFailure) -> Reply {
+    private func reply(for state: ProgramState, within limit: Duration) throws(RequestFailure) -> Reply {
         var state: ProgramState = state
         return .array(try program.run(on: &state, within: limit) { _, _ in preconditionFailure("a read has a script") })
     }

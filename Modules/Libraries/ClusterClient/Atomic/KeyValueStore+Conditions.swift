@@ -5,7 +5,7 @@ import StateMachines
 extension KeyValueStore {
     /// Performs a write that has to be atomic because of its precondition. Returns `nil` for any other write.
     package func performIfConditional(_ put: PutRequest) async throws(ClientFailure) -> WriteResult? {
-        guard put.precondition != .none, !put.isPlain, case .plain = WriteRequest(put) else { return nil }
+        guard put.precondition != .none, !put.isPlain else { return nil }
         do throws(AtomicObstacle) {
             // A store does not tell its number of replicas, so quorums are judged by the default.
             _ = try put.isAtomic(wanted: true, owners: 3)

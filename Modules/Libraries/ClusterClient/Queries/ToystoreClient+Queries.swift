@@ -52,9 +52,7 @@ extension ToystoreClient {
                 reason.hasPrefix("a message of kind \(FrameKind.keys.rawValue) was rejected")
             else { throw error }
             throw .failed(
-                .invalid(
-                    "ordered listings and feeds: the node runs an earlier release that lacks them; upgrade all members")
-            )
+                .unsupported(.keyQueries, "the node runs an earlier release that lacks them; upgrade all members"))
         }
     }
 }

@@ -54,7 +54,7 @@ package enum AtomicEvent: Sendable {
         var (payload, answer) = (frame.payload, ExchangeAnswer.abstains)
         do throws(DecodingFailure) {
             if frame.flags.contains(.failure) {
-                flaw = "\(try KeyFailure(decoding: &payload))"
+                flaw = "\(try RequestFailure(decoding: &payload))"
             } else {
                 answer = try ExchangeAnswer(decoding: &payload)
             }

@@ -99,7 +99,7 @@ struct AtomicRequests {
     }
 }
 
-extension KeyFailure {
+extension RequestFailure {
     /// Whether nothing was applied, and another coordinator may succeed.
     var isOfCoordinator: Bool {
         switch self {

@@ -98,7 +98,7 @@ final class KeyProposer {
     }
 
     /// Ends the batch. An operation that cannot have been applied runs with the next one if `failure` returns `nil`.
-    func fail(into effects: inout [AtomicEffect], _ failure: (KeyFailure.Outcome) -> KeyFailure?) {
+    func fail(into effects: inout [AtomicEffect], _ failure: (RequestFailure.Outcome) -> RequestFailure?) {
         var again: [Submission] = []
         for case (let index, let submission?) in batch.enumerated() {
             if let failure = failure(outcome(of: submission, at: index)) {
@@ -116,8 +116,8 @@ final class KeyProposer {
         let missing = coordination.round.flatMap { round?.plan.members(at: $0.missing) } ?? []
         let required = coordination.round?.requiredCount ?? 1
         let available = coordination.round.map { $0.map.replicas.count - $0.missing.count } ?? 0
-        func timeOut(_ submission: Submission, _ outcome: KeyFailure.Outcome) {
-            let failure = KeyFailure.timeout(
+        func timeOut(_ submission: Submission, _ outcome: RequestFailure.Outcome) {
+            let failure = RequestFailure.timeout(
                 required: required, available: available, missing: missing, outcome: outcome)
             effects.append(.respond(.failed(failure), to: submission.origin))
         }
@@ -130,7 +130,7 @@ final class KeyProposer {
         deadline = (batch.compactMap { $0 } + waiting).lazy.map(\.deadline).min() ?? .distantFuture
     }
 
-    private func outcome(of submission: Submission, at index: Int) -> KeyFailure.Outcome {
+    private func outcome(of submission: Submission, at index: Int) -> RequestFailure.Outcome {
         submission.operation.change != .none && coordination.mayHaveApplied(index) ? .unknown : .notApplied
     }
 }

@@ -34,7 +34,7 @@ struct KeyRunner {
     /// The time that an operation needs to have left, in nanoseconds. One that gets late would outdate the whole run.
     private(set) var margin: Int64 = 0
     /// Why the operations of the batch must not make the value larger.
-    private(set) var refusalOfGrowth: KeyFailure?
+    private(set) var refusalOfGrowth: RequestFailure?
     /// What the batch does to the key, as far as that is known.
     private(set) var intent: Growth = .grows
     /// Whether a trial has found that the batch may make room; `nil` before one.
@@ -51,7 +51,7 @@ struct KeyRunner {
     }
 
     /// Notes that the disk has no room for a step. Returns whether a trial may help, because there has been none.
-    mutating func lacksRoom(_ failure: KeyFailure) -> Bool {
+    mutating func lacksRoom(_ failure: RequestFailure) -> Bool {
         guard refusalOfGrowth == nil else { return false }
         (refusalOfGrowth, basis) = (failure, nil)
         return true

@@ -143,7 +143,7 @@ struct Proposers {
 
     // MARK: - Steps
 
-    private var busy: KeyFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
+    private var busy: RequestFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
 
     /// A process that was paused reads its answers before its timers run, and no round may outlast its deadlines.
     private mutating func receive(
@@ -183,7 +183,7 @@ struct Proposers {
     ) {
         proposer.coordination.abandon()
         guard refusal != .otherGeneration else { return apply(.retry(atOnce: false), proposer, slot, &context) }
-        let failure = KeyFailure(refusal, of: proposer.key, retryAfter: configuration.retryAfterMilliseconds)
+        let failure = RequestFailure(refusal, of: proposer.key, retryAfter: configuration.retryAfterMilliseconds)
         if refusal == .storage(.full), proposer.runner.lacksRoom(failure) {
             return run(for: .trial, proposer, slot, &context)
         }

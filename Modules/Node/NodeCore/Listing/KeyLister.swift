@@ -7,8 +7,6 @@ import StateMachines
 public struct ListingConfiguration: Sendable {
     /// The default of R.
     public var read = QuorumSize.quorum
-    /// Whether a local quorum takes the place of that default.
-    package var readsLocally: Bool = false
     /// The default timeout of a page.
     public var timeout = RequestOptions.standardTimeout
     /// How long a round of scans waits for members that a quorum does not need.
@@ -33,10 +31,10 @@ public struct ListingConfiguration: Sendable {
     }
 
     /// Returns R of a listing.
-    func read(for options: RequestOptions) -> QuorumLevel {
+    func read(for options: RequestOptions) -> QuorumSize {
         var options: RequestOptions = options
-        if readsLocally { options.readLocallyByDefault() }
-        return options.readLevel ?? .size(read)
+        if read == .local { options.readLocallyByDefault() }
+        return options.read ?? read.withoutZone
     }
 }
 

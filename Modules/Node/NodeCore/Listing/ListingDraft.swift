@@ -19,7 +19,7 @@ protocol ListingDraft {
     /// Returns why a request is rejected under a view, or `nil` if it is valid.
     static func refusal(of request: Request, in view: ClusterView) -> RequestFailure?
 
-    init(_ request: Request, read: QuorumLevel, view: ClusterView)
+    init(_ request: Request, read: QuorumSize, view: ClusterView)
 
     var view: ClusterView { get }
 
@@ -88,9 +88,9 @@ struct ScanTally {
     /// For each member, the number of scans that it was to do and has not answered.
     private var openScans: [Int]
 
-    init(_ view: ClusterView, read: QuorumLevel, primaryRead: QuorumSize?) {
+    init(_ view: ClusterView, read: QuorumSize, primaryRead: QuorumSize?) {
         (ring, self.read, site, self.primaryRead) = (
-            view.ring, read.size, read == .local ? view.site : Site(), primaryRead
+            view.ring, read, read == .local ? view.site : Site(), primaryRead
         )
         openScans = Array(repeating: 0, count: ring.members.count)
     }

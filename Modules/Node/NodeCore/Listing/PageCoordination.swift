@@ -33,7 +33,7 @@ struct PageCoordination<Draft: ListingDraft> {
     private let deadline: Instant
 
     /// R. A sloppy page that lacks its local quorum goes on with as many holders of any site.
-    private var read: QuorumLevel
+    private var read: QuorumSize
     private var phase = Phase.pausing
     private var draft: Draft
     private var attempts = 0
@@ -136,7 +136,7 @@ struct PageCoordination<Draft: ListingDraft> {
         let gap = draft.gap
         let options: RequestOptions = Draft.options(of: request)
         if let size = gap?.localQuorum, options.sloppy, options.primaryRead == nil, now < deadline {
-            (read, phase, alarm) = (.size(.count(UInt8(size))), .pausing, now)
+            (read, phase, alarm) = (.count(UInt8(size)), .pausing, now)
             return
         }
         // Slow members may still close a gap. But if another attempt may close it too, it does not wait for them.

@@ -36,7 +36,7 @@ struct PageDraft: ListingDraft {
         request.flaw ?? (view.ring.ownerCount > 0 ? request.options.flawOfRead(owners: view.ring.ownerCount) : nil)
     }
 
-    init(_ request: ListRequest, read: QuorumLevel, view: ClusterView) {
+    init(_ request: ListRequest, read: QuorumSize, view: ClusterView) {
         let possible: ClosedRange<UInt64> = ClosedKeys.tokens(withPrefix: request.prefix)
         var request: ListRequest = request
         request.cursor = max(request.cursor, possible.lowerBound)

@@ -29,13 +29,13 @@ struct RangeDraft: ListingDraft {
         view.ring.ownerCount > 0 ? request.options.flawOfRead(owners: view.ring.ownerCount) : nil
     }
 
-    init(_ request: RangeRequest, read: QuorumLevel, view: ClusterView) {
+    init(_ request: RangeRequest, read: QuorumSize, view: ClusterView) {
         (self.request, self.view, range) = (request, view, request.range)
         // A write that a smaller quorum misses is before the cursor, so the feed would not have it either.
         let owners: Int = view.ring.ownerCount
         let isTooSmall: Bool =
-            request.beginsFeed && (read == .local || 2 * read.size.resolved(owners: owners) <= owners)
-        tally = ScanTally(view, read: isTooSmall ? .size(.quorum) : read, primaryRead: request.options.primaryRead)
+            request.beginsFeed && (read == .local || 2 * read.resolved(owners: owners) <= owners)
+        tally = ScanTally(view, read: isTooSmall ? .quorum : read, primaryRead: request.options.primaryRead)
     }
 
     mutating func plan(_ part: ScanTally.Part) -> [(member: MemberIndex, scan: RangeScan)] {

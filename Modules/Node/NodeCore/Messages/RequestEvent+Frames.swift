@@ -39,7 +39,7 @@ extension PeerResponse {
         self = .failed
         do throws(DecodingFailure) {
             if frame.flags.contains(.failure) {
-                flaw = "\(try KeyFailure(decoding: &payload))"
+                flaw = "\(try RequestFailure(decoding: &payload))"
             } else {
                 self = try PeerResponse(decoding: &payload, to: CallID(rawValue: frame.requestID).question)
             }

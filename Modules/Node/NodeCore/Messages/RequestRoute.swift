@@ -4,7 +4,7 @@ public import WireFormat
 
 /// The part of a node that answers a request from a connection.
 public enum RequestRoute: Hashable, Sendable {
-    /// The request shard of the connection. The request is about one key (``ShardEvent/init(question:over:time:)``).
+    /// The request shard of the connection. The request is about one key.
     case shard
     /// The control plane. The request is about members, whole partitions or statistics
     /// (``ControlCalls/read(question:of:over:knowing:)``).

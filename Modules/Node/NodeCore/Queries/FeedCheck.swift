@@ -85,7 +85,7 @@ final class FeedCheck {
     func receive(_ response: KeyResponse, toRead index: Int) {
         if let options = wideReads.removeValue(forKey: index), case .failed(let failure) = response,
             let key = keys?[index],
-            sites?.note(RequestFailure(failure), of: key, with: options) == true
+            sites?.note(failure, of: key, with: options) == true
         {
             return repeats.append(index)
         }
@@ -104,7 +104,7 @@ final class FeedCheck {
     var hasOpenReads: Bool { responses.count < begunCount }
 
     /// The states of the first keys, as far as they were read and fit into a page. Fails if not even one was read.
-    var states: Result<[KeyState], KeyFailure> {
+    var states: Result<[KeyState], RequestFailure> {
         var (states, size): ([KeyState], Int) = ([], 0)
         for (index, key) in (keys ?? []).prefix(begunCount).enumerated() {
             var state: KeyState = KeyState(key: key, object: Object())

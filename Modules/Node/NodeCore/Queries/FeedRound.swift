@@ -70,9 +70,9 @@ struct FeedRound {
     }
 
     /// The failure if the feed covers a lost partition, whose last changes no member can report.
-    private var loss: KeyFailure? {
+    private var loss: RequestFailure? {
         guard !request.isExact else { return view.loss(of: request.prefix) }
-        return view.firstLoss(among: view.ring.partitions, forPrefix: request.prefix).map { KeyFailure(.loss(of: $0)) }
+        return view.firstLoss(among: view.ring.partitions, forPrefix: request.prefix).map { .loss(of: $0) }
     }
 
     /// The keys that have to be read, at most the limit of the page. The members take turns, so that each advances.

@@ -100,7 +100,7 @@ package final class QueryPlane {
     private var now: Instant { consumers.clock.now }
 
     /// Why this node serves no query now, or `nil` if it does.
-    private var refusal: KeyFailure? {
+    private var refusal: RequestFailure? {
         guard view.ownIndex != nil else {
             return .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
         }
@@ -173,7 +173,7 @@ package final class QueryPlane {
                 case .exchangeNeeded(let node): effects.emit(.exchangeNeeded(with: node))
                 case .reply(.success(let page), let client): effects.emit(.reply(.range(page), client: client))
                 case .reply(.failure(let failure), let client):
-                    effects.emit(.reply(.failed(KeyFailure(failure, code: .invalid)), client: client))
+                    effects.emit(.reply(.failed(failure), client: client))
                 }
             }
             for effect in consumers.effects.takeAll() {

@@ -1,17 +1,5 @@
 import Causality
-public import Coordinator
-
-/// The interface through which a client's request has reached a node. The name of a case is its label in metrics.
-public enum ClientInterface: Int, CaseIterable, Sendable {
-    /// The HTTP API.
-    case http
-    /// The binary protocol of the Swift client and the command line.
-    case rpc
-    /// The Redis protocol.
-    case redis
-    /// A call from the program that the node is part of.
-    case embedded
-}
+import Coordinator
 
 /// A client's request for one key that has got its response, for metrics.
 ///
@@ -27,15 +15,6 @@ public struct AnsweredRequest: Hashable, Sendable {
         case delete
 
         /// Creates the operation of a request.
-        @inlinable
-        public init(_ request: Request) {
-            guard case .put(let put) = request else {
-                self = .get
-                return
-            }
-            self = if case .tombstone = put.content { .delete } else { .put }
-        }
-
         package init(of request: KeyRequest) {
             switch request {
             case .get: self = .get
@@ -62,21 +41,19 @@ public struct AnsweredRequest: Hashable, Sendable {
         case storage
 
         /// Creates the outcome of a response.
-        public init(_ response: borrowing Response) {
+        package init(of response: borrowing KeyResponse) {
             self =
                 switch response {
-                case .found, .absent, .written: .ok
-                case .failed(.invalid), .failed(.tooLarge), .failed(.unattainable): .invalid
+                case .found, .absent, .written, .returned: .ok
+                case .failed(.invalid), .failed(.tooLarge), .failed(.unattainable), .failed(.denied),
+                    .failed(.unsupported), .failed(.timeIsDisputed), .failed(.valueIsStructured):
+                    .invalid
                 case .failed(.preconditionFailed), .failed(.tooManySiblings): .conflict
                 case .failed(.busy): .busy
                 case .failed(.unavailable): .unavailable
                 case .failed(.timeout): .timeout
-                case .failed(.storage): .storage
+                case .failed(.storage), .failed(.full): .storage
                 }
-        }
-
-        package init(of response: KeyResponse) {
-            if case .failed = response { self.init(Response(response)) } else { self = .ok }
         }
 
         /// Whether the cluster has failed to serve the request, through no fault of the client.
@@ -91,9 +68,7 @@ public struct AnsweredRequest: Hashable, Sendable {
     /// What the client has asked for.
     public let operation: Operation
     /// How the request has reached the node.
-    public var interface: ClientInterface { ClientInterface(origin) }
-    /// The same, including interfaces that ``ClientInterface`` lacks.
-    package let origin: RequestInterface
+    package let interface: RequestInterface
     /// How the request has ended.
     public let outcome: Outcome
     /// The time from when the shard got the request until it had the response.
@@ -104,15 +79,9 @@ public struct AnsweredRequest: Hashable, Sendable {
     package var atomicOutcome: AtomicOutcome?
 
     /// Creates the report from its parts.
-    public init(operation: Operation, interface: ClientInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
-        self.init(
-            operation: operation, via: RequestInterface(interface), outcome: outcome, nanoseconds: nanoseconds,
-            shard: shard)
-    }
-
-    package init(operation: Operation, via origin: RequestInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
+    package init(operation: Operation, interface: RequestInterface, outcome: Outcome, nanoseconds: Int64, shard: Int) {
         self.operation = operation
-        self.origin = origin
+        self.interface = interface
         self.outcome = outcome
         self.nanoseconds = nanoseconds
         self.shard = shard

@@ -1,14 +1,11 @@
-public import Coordinator
+import Coordinator
 import StateMachines
 
 /// The operations that a node offers to its APIs: HTTP, the Redis protocol, and programs that embed it.
 ///
 /// Each method calls its completion handler exactly once, on any thread, no later than the request's deadline. It may
 /// do so before it returns.
-public protocol NodeService: AnyObject, Sendable {
-    /// Serves a client's request. The node does not have to be a replica of the key.
-    func serve(_ request: Request, via interface: ClientInterface, completion: @escaping @Sendable (Response) -> Void)
-
+package protocol NodeService: AnyObject, KeyService {
     /// Gets a page of the cluster's keys (<doc:ListingKeys>).
     func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void)
 
@@ -47,13 +44,8 @@ public protocol NodeService: AnyObject, Sendable {
 }
 
 extension NodeService {
-    /// Serves a request of the program that the node is part of.
-    public func serve(_ request: Request, completion: @escaping @Sendable (Response) -> Void) {
-        serve(request, via: .embedded, completion: completion)
-    }
-
     /// Gets the whole status, for a service that has no quicker way.
-    public func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
+    package func knownStatus(completion: @escaping @Sendable (ClusterStatus) -> Void) {
         clusterStatus(completion: completion)
     }
 }

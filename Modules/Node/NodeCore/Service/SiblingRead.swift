@@ -1,5 +1,4 @@
 import Causality
-public import Coordinator
 import StateMachines
 
 /// A client's read that has returned more than one value, for metrics.
@@ -9,13 +8,8 @@ public enum SiblingRead: Hashable, Sendable {
     /// Two values have the same bytes, as they do after a write was applied twice.
     case duplicated
 
-    /// Classifies a response, or returns `nil` unless it has several values at `time`, in milliseconds since 1970.
-    /// O(1) for a single sibling, and otherwise O(bytes).
-    public init?(_ response: Response, at time: @autoclosure () -> UInt64) {
-        guard case .found(let object) = response else { return nil }
-        self.init(of: object, at: time())
-    }
-
+    /// Classifies what a read has found, or returns `nil` unless it has several values at `time`, in milliseconds since
+    /// 1970. O(1) for a single sibling, and otherwise O(bytes).
     package init?(of object: Object, at time: @autoclosure () -> UInt64) {
         guard object.siblings.count > 1 else { return nil }
         let values = object.liveSiblings(at: time()).compactMap { sibling -> ByteBuffer? in

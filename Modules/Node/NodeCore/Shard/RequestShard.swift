@@ -3,7 +3,7 @@ import Coordinator
 import Hashing
 import PlantedBugs
 import Ring
-public import StateMachines
+import StateMachines
 import Storage
 
 /// The requests of one event loop: those of clients, and those that other nodes send to this one as a replica.
@@ -26,10 +26,10 @@ import Storage
 /// If a replica has a different view of the partition (`differentView`), the control plane exchanges memberships with
 /// it. The request restarts when a new view arrives, and keeps its deadline. If its client has the reply
 /// already, it does not restart, and may stay in its table until that deadline.
-public struct RequestShard {
+package struct RequestShard: StateMachine {
     private let configuration: ShardConfiguration
     /// The cluster as the shard sees it now.
-    public private(set) var view: ClusterView
+    package private(set) var view: ClusterView
     private var down: DownNodes = DownNodes()
     private var busyReporter: BusyReporter = BusyReporter()
     private(set) var gets: Gets
@@ -46,7 +46,7 @@ public struct RequestShard {
     package var isStopping: Bool = false
 
     /// Creates a shard with its first view of the cluster.
-    public init(configuration: ShardConfiguration, view: ClusterView) {
+    package init(configuration: ShardConfiguration, view: ClusterView) {
         self.configuration = configuration
         self.view = view
         gets = Gets(configuration: configuration)
@@ -61,15 +61,15 @@ public struct RequestShard {
     // MARK: - State for drivers
 
     /// The number of requests in progress.
-    public var workCount: Int {
+    package var workCount: Int {
         gets.count + confirmations.count + forwards.count + paused.count + writeCount
     }
 
     /// The number of requests in progress that can leave a copy or a hint in this node's store.
-    public var writeCount: Int { puts.count + replica.count + atomics.count }
+    package var writeCount: Int { puts.count + replica.count + atomics.count }
 
     /// The time at which ``expire(at:into:)`` has to be called next. O(1).
-    public var nextDeadline: Instant? {
+    package var nextDeadline: Instant? {
         var next: Instant?
         func include(_ alarm: Instant?) {
             if let alarm { next = min(alarm, next ?? alarm) }
@@ -85,7 +85,7 @@ public struct RequestShard {
 
     /// Returns the sender of the request for which the shard has made a call, or `nil` if that request is over or is
     /// one that this node serves as a replica. O(1).
-    public func caller(of call: CallID) -> Caller? {
+    package func caller(of call: CallID) -> Caller? {
         switch call.table {
         case .gets: gets.caller(of: call.slot)
         case .puts: puts.caller(of: call.slot)
@@ -115,7 +115,7 @@ public struct RequestShard {
     }
 
     /// Handles an event in O(replicas). A lost connection or a new view takes O(requests in progress).
-    package mutating func handle(
+    package mutating func receive(
         _ event: consuming RequestEvent, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         var context: ShardContext = open(effects, at: now)
@@ -161,7 +161,7 @@ public struct RequestShard {
 
     /// Handles the alarms that are due: ends requests at their deadline, hedges slow reads, uses fallbacks for replicas
     /// that have not answered, and restarts requests after a disagreement.
-    package mutating func handleAlarms(at now: Instant, into effects: inout Effects<RequestEffect>) {
+    package mutating func expire(at now: Instant, into effects: inout Effects<RequestEffect>) {
         var context: ShardContext = open(effects, at: now)
         confirmations.expire(&gets, &context)
         gets.expire(&context)
@@ -192,21 +192,22 @@ public struct RequestShard {
     private mutating func serve(_ request: KeyRequest, of caller: Caller, _ context: inout ShardContext) {
         guard (1...RequestLimits.keyBytes).contains(request.key.readableBytes) else {
             let isEmpty: Bool = request.key.readableBytes == 0
-            let failure: KeyFailure = isEmpty ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
+            let failure: RequestFailure =
+                isEmpty ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
             return context.emit(.reply(.failed(failure), to: caller))
         }
         let (now, deadline): (Instant, Instant) = (context.now, context.deadline(after: request.timeout))
         switch request {
         case .get(var get):
-            if configuration.readsLocally { get.options.readLocallyByDefault() }
+            if configuration.read == .local { get.options.readLocallyByDefault() }
             begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
         case .put(var put):
-            if configuration.writesLocally { put.options.writeLocallyByDefault() }
+            if configuration.write == .local { put.options.writeLocallyByDefault() }
             route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
         case .atomic(let command) where command.operation.needsVote:
             // The read prefers the replicas that cannot have forgotten a vote.
             var get: GetRequest = GetRequest(key: command.key)
-            (get.options.readsLocally, get.isStrictForRegisters) = (configuration.readsLocally, true)
+            (get.options.readsLocally, get.isStrictForRegisters) = (configuration.read == .local, true)
             begin(
                 Read(get, for: .callerUnlessVoted(caller, command.operation), began: now, deadline: deadline), &context)
         case .atomic(let command):
@@ -222,7 +223,7 @@ public struct RequestShard {
             return read.recipient.fail(with: .invalid(refusal), &context)
         }
         if !plan.map.owners.isEmpty, let flaw = read.request.options.flawOfRead(owners: plan.map.owners.count) {
-            return read.recipient.fail(with: KeyFailure(flaw), &context)
+            return read.recipient.fail(with: flaw, &context)
         }
         if confirmations.begin(read, token: token, under: plan, &gets, &context) { return }
         gets.begin(read, token: token, under: plan, &context)

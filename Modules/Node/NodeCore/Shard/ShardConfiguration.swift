@@ -3,14 +3,10 @@ import StateMachines
 
 /// The configuration of a request shard.
 public struct ShardConfiguration: Sendable {
-    /// The default of R.
+    /// The default of R. If it is local, the node's own reads and those that name PR use the usual majority.
     public var read = QuorumSize.quorum
-    /// The default of W.
+    /// The default of W. If it is local, the writes that name PW or DW use the usual majority.
     public var write = QuorumSize.quorum
-    /// Whether a local quorum takes the place of the default of R, for the reads of clients.
-    package var readsLocally: Bool = false
-    /// The same for W.
-    package var writesLocally: Bool = false
     /// The default timeout of a request, in nanoseconds.
     public var timeout = RequestOptions.standardTimeout.nanoseconds
     /// The maximum timeout of a request, in nanoseconds. A longer one is shortened to it.
@@ -36,15 +32,10 @@ public struct ShardConfiguration: Sendable {
     public var bootID: UInt64 = 0
     /// The number of the shard among those of its node.
     package var index = 0
-    /// Whether a read sends the hash of its own copy, which the public requests cannot carry.
-    package var readsByHash: Bool = false
-    /// Whether a sloppy read of a majority writes back in a healthy cluster. Drivers of other packages expect its reply
-    /// with the last answer.
-    package var writesBackSloppyReads: Bool = false
     /// Whether a read first asks only as many holders as it needs, and the others if these are slow. If not, it asks
     /// all holders at once.
     public var isHedging = true
-    /// Whether the driver traces requests, and so needs ``ShardEffect/followUp(for:)``.
+    /// Whether the driver traces requests, and so needs the effect `followUp`.
     public var isTraced = false
     /// The bounds of the time that a hedged read waits before it asks the other holders, in nanoseconds. Within them,
     /// it is the time in which 19 of 20 holders answer.

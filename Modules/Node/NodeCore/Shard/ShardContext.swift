@@ -11,14 +11,14 @@ enum Referral {
     case route(ReceivedPut)
     case coordinate(Assignment)
     /// Look for another coordinator, because this node has rejected the write without any effect.
-    case coordinateElsewhere(Assignment, KeyFailure)
+    case coordinateElsewhere(Assignment, RequestFailure)
     case read(Read)
     /// Go on with a put after its first read.
     case informed(SlotID, FirstRead.Result)
     /// Retry a put whose local copy is damaged, with what the other replicas have, or the reason why too few answered.
-    case recovered(SlotID, Object?, KeyFailure?)
+    case recovered(SlotID, Object?, RequestFailure?)
     /// Fail such a put, because its read could not begin.
-    case notRecovered(SlotID, KeyFailure)
+    case notRecovered(SlotID, RequestFailure)
 }
 
 /// What the parts of a shard share while it handles one event, and where their effects go.
@@ -36,7 +36,7 @@ struct ShardContext: ~Copyable {
 
     /// The node's time, for nodes that forward writes to it.
     var time: NodeTime { NodeTime(bootID: configuration.bootID, instant: now) }
-    var busy: KeyFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
+    var busy: RequestFailure { .busy(retryAfterMilliseconds: configuration.retryAfterMilliseconds) }
 
     mutating func emit(_ effect: consuming RequestEffect) { effects.emit(effect) }
 
@@ -109,5 +109,5 @@ struct ShardContext: ~Copyable {
         }
     }
 
-    mutating func fail(_ put: ReceivedPut, with failure: KeyFailure) { reply(.failed(failure), to: put) }
+    mutating func fail(_ put: ReceivedPut, with failure: RequestFailure) { reply(.failed(failure), to: put) }
 }

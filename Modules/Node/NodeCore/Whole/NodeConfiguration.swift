@@ -1,47 +1,47 @@
-public import Causality
-public import Storage
+import Causality
+import Storage
 
 /// The configuration of a ``SingleThreadedNode``, as in the simulator. A server has the `ServerConfiguration` of
 /// `NodeRuntime` instead.
-public struct NodeConfiguration: Sendable {
+package struct NodeConfiguration: Sendable {
     /// The configuration of the control plane, with the cluster's name and its ring's configuration.
-    public var control: ControlConfiguration
+    package var control: ControlConfiguration
     /// The configuration of each request shard.
-    public var shard = ShardConfiguration()
+    package var shard = ShardConfiguration()
     /// The number of request shards.
-    public var shards = 1
+    package var shards = 1
     /// Whether commits sync.
-    public var durability = Durability.sync
+    package var durability = Durability.sync
     /// The limits of an object that clients write.
-    public var limits = SiblingLimits()
+    package var limits = SiblingLimits()
     /// The maximum number of hints. Beyond it, whole partitions are marked.
-    public var hintLimit = ObjectStore.Configuration.standardHintLimit
+    package var hintLimit = ObjectStore.Configuration.standardHintLimit
     /// The limits of the operations that wait for the store.
-    public var admission = StoreAdmission()
+    package var admission = StoreAdmission()
     /// The limits of a batch.
-    public var commitLimits = StorePass.Limits()
+    package var commitLimits = StorePass.Limits()
     /// The schedule of checkpoints and compaction.
-    public var maintenance = MaintenancePolicy()
+    package var maintenance = MaintenancePolicy()
     /// Whether the node is started with seeds.
-    public var hasSeeds = false
+    package var hasSeeds = false
     /// Whether the start gives up records that may be lost, as with `--accept-loss`.
     package var acceptsLoss = false
     /// The memory for the index of a node that expires values early, in bytes; `nil` for no limit.
     package var indexByteLimit: Int?
-    /// Whether reads by hash share frames, as in a server. Drivers of other packages do not know such frames.
+    /// Whether reads by hash share frames, as in a server. A driver that follows single messages leaves it off.
     package var bundlesReads: Bool = false
     /// Whether answers have extension fields. Releases before 0.2 neither write nor read them.
-    public var writesExtensions = true
+    package var writesExtensions = true
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and
     /// operations that arrive during a commit wait for the next. If not, tasks are performed at once, and all
     /// operations join the next commit.
-    public var isAsynchronous = false
+    package var isAsynchronous = false
     /// The rarity of slow reads: one in this many reads of the store waits for the disk, as a ``NodeTask``. 0 if none
     /// does.
-    public var slowReadRarity: UInt64 = 0
+    package var slowReadRarity: UInt64 = 0
 
     /// Creates a configuration with default values for everything but the control plane.
-    public init(control: ControlConfiguration) {
+    package init(control: ControlConfiguration) {
         self.control = control
     }
 }

@@ -1,16 +1,16 @@
-public import Coordinator
-public import Gossip
-public import ReplicaHandoff
-public import StateMachines
-public import WireFormat
+import Coordinator
+import Gossip
+import ReplicaHandoff
+import StateMachines
+import WireFormat
 
 /// An event of a ``SingleThreadedNode``.
-public enum NodeEvent: Sendable {
+package enum NodeEvent: Sendable {
     /// Start, and contact the cluster at these addresses. Without any, the node starts a new cluster, or contacts the
     /// members that it knows.
     case start(seeds: [GossipAddress])
     /// A client sent a request. The driver chooses the number, which the response carries.
-    indirect case request(Request, client: UInt64)
+    indirect case request(KeyRequest, client: UInt64)
     /// A client wants a page of keys. The driver chooses the number, which the response carries.
     indirect case list(ListRequest, client: UInt64)
     /// A gossip datagram arrived.
@@ -40,7 +40,7 @@ public enum NodeEvent: Sendable {
 }
 
 /// An effect that a ``SingleThreadedNode`` requests from its driver.
-public enum NodeEffect: Sendable {
+package enum NodeEffect: Sendable {
     /// Send a datagram. It may get lost.
     case send(ByteBuffer, to: GossipAddress)
     /// Send a request to a node. There is a connection for each lane: one lane for each shard, and the last one for the
@@ -53,7 +53,7 @@ public enum NodeEffect: Sendable {
     /// Send an answer over the connection on which the request arrived.
     case answer(Frame, connection: UInt32)
     /// Send the response to a client.
-    case reply(Response, client: UInt64)
+    case reply(KeyResponse, client: UInt64)
     /// Answer a client's ``NodeEvent/list(_:client:)``.
     indirect case answerListing(ListResponse, client: UInt64)
     /// Answer an operator's ``NodeEvent/commit(_:request:)``.
@@ -64,7 +64,7 @@ public enum NodeEffect: Sendable {
     case observe(NodeObservation)
 }
 
-/// An observation of a ``SingleThreadedNode``.
+/// An observation of a node.
 public enum NodeObservation: Sendable {
     /// An observation of the control plane.
     case control(ControlObservation)

@@ -8,7 +8,7 @@ import StateMachines
 ///
 /// With ``NodeConfiguration/isAsynchronous``, the driver gets the task as ``NodeEffect/begin(_:)``, and returns it as
 /// ``NodeEvent/finish(_:)`` when it is to be performed. If the node crashes before, the task has no effect.
-public struct NodeTask: Sendable {
+package struct NodeTask: Sendable {
     enum Work: Sendable {
         case persistIncarnation(UInt64)
         case persistMembership(Membership, isPublished: Bool)
@@ -24,7 +24,7 @@ public struct NodeTask: Sendable {
     }
 
     /// The kinds of threads that perform tasks.
-    public enum Queue: Hashable, Sendable {
+    package enum Queue: Hashable, Sendable {
         /// The thread that writes. It performs one task at a time, in order.
         case disk
         /// The event loop of a shard. It performs one task at a time, in order.
@@ -36,7 +36,7 @@ public struct NodeTask: Sendable {
     let work: Work
 
     /// The thread that performs the task.
-    public var queue: Queue {
+    package var queue: Queue {
         switch work {
         case .persistIncarnation, .persistMembership, .adoptActor, .acceptWrites, .forgetLoss: .disk
         case .adopt(_, let shard, _), .endTurn(let shard): .shard(shard)

@@ -45,7 +45,7 @@ extension SingleThreadedNode {
         case .reply(let response, .client(let client)) where groups != nil && client & HostedGroups.callBit != 0:
             groups?.post(response, client: client)
         case .reply(let response, .client(let client)):
-            effects.emit(.reply(Response(response), client: client))
+            effects.emit(.reply(response, client: client))
         case .reply(let response, .connection(let connection, let requestID)):
             answer(.request, .reply, requestID, over: connection, into: &effects) {
                 response.encode(into: &$0, isExtended: configuration.writesExtensions)

@@ -1,14 +1,14 @@
-public import Causality
+import Causality
 import Consensus
 import Coordinator
-public import Gossip
+import Gossip
 import KeyQueries
-public import ReplicaHandoff
-public import Ring
+import ReplicaHandoff
+import Ring
 import RowGroups
-public import StateMachines
-public import Storage
-public import WireFormat
+import StateMachines
+import Storage
+import WireFormat
 
 /// A whole node in one thread, for the simulator and for tests: a control plane, request shards and an object store. A
 /// server runs `NodeServer` of `NodeRuntime` instead.
@@ -31,13 +31,13 @@ public import WireFormat
 ///
 /// Use a node from one thread at a time. It reads no clock: each event comes with its time, and the driver sets
 /// ``wall``.
-public final class SingleThreadedNode: StateMachine {
+package final class SingleThreadedNode: StateMachine {
     /// The ID of the node.
-    public let id: NodeID
+    package let id: NodeID
     /// The time of the node's own wall clock, in milliseconds since 1970. The driver sets it before each event.
-    public var wall: UInt64 = 0
+    package var wall: UInt64 = 0
     /// The cluster's time at the last event, in milliseconds since 1970. Timestamps and expiry use it.
-    public var time: UInt64 { commonTime.wall }
+    package var time: UInt64 { commonTime.wall }
     /// The same, and how far the node can vouch for it.
     package var commonTime: CommonTime { storage.time }
     /// The time of the last event.
@@ -82,7 +82,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// Creates a node from its data directory, with the engine that stores its objects.
-    public init(
+    package init(
         home: NodeHome, engine: any StorageEngine, configuration: NodeConfiguration, seed: UInt64,
         at now: Instant = .zero
     ) throws(StorageFailure) {
@@ -105,7 +105,7 @@ public final class SingleThreadedNode: StateMachine {
         var shard = configuration.shard
         shard.bootID = home.membership[identity.node]?.bootID ?? seed
         shards = (0..<max(configuration.shards, 1)).map { index in
-            (shard.index, shard.readsByHash, shard.writesBackSloppyReads) = (index, true, true)
+            shard.index = index
             return RequestShard(configuration: shard, view: view)
         }
         if configuration.bundlesReads { bundles = HostedBundles(of: self) }
@@ -123,33 +123,33 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// The current view of the cluster.
-    public var view: ClusterView { control.view }
+    package var view: ClusterView { control.view }
 
     /// The ring's configuration and the membership, as joining nodes and peers get them.
-    public var exchange: MembershipExchange {
+    package var exchange: MembershipExchange {
         MembershipExchange(configuration: configuration.control.ring, membership: control.membership)
     }
 
     /// Whether this node has left the cluster, the others have everything that it had, and no request that began before
     /// can leave a hint.
-    public var hasLeft: Bool { control.hasLeft && shards.allSatisfy { $0.writeCount == 0 } }
+    package var hasLeft: Bool { control.hasLeft && shards.allSatisfy { $0.writeCount == 0 } }
 
     /// Whether the node has compared its clock with those of a majority of the members since it started.
-    public var hasComparedClocks: Bool { control.hasComparedClocks }
+    package var hasComparedClocks: Bool { control.hasComparedClocks }
     /// Whether the health check fails because of the clocks.
     package var reportsClocks: Bool { control.clockProblem != nil }
 
     /// Returns the number of milliseconds by which a member's clock is ahead of ``time``, or `nil` if it is not known.
-    public func clockOffset(of member: NodeID) -> Int64? { control.clockOffset(of: member) }
+    package func clockOffset(of member: NodeID) -> Int64? { control.clockOffset(of: member) }
 
     /// Returns the newest known incarnation of a member.
-    public func incarnation(of member: NodeID) -> UInt64? { control.incarnation(of: member) }
+    package func incarnation(of member: NodeID) -> UInt64? { control.incarnation(of: member) }
 
     /// Returns the status of a member according to gossip.
-    public func gossipStatus(of member: NodeID) -> GossipMember.Status? { control.gossipStatus(of: member) }
+    package func gossipStatus(of member: NodeID) -> GossipMember.Status? { control.gossipStatus(of: member) }
 
     /// Returns what changes to the membership would do.
-    public func plan(_ changes: [MembershipChange]) throws(MembershipPlan.Failure) -> MembershipPlan {
+    package func plan(_ changes: [MembershipChange]) throws(MembershipPlan.Failure) -> MembershipPlan {
         try control.plan(changes)
     }
 
@@ -157,10 +157,10 @@ public final class SingleThreadedNode: StateMachine {
     package var planForTables: MembershipPlan? { try? control.plan([], balancingTables: true) }
 
     /// Reads the committed content of the store.
-    public var reader: ObjectReader { store.reader }
+    package var reader: ObjectReader { store.reader }
 
     /// Returns the statistics that the node reports to others.
-    public func statistics(for request: StatisticsRequest) -> NodeStatistics {
+    package func statistics(for request: StatisticsRequest) -> NodeStatistics {
         control.statistics(of: store.reader, for: request, at: now)
     }
 
@@ -179,43 +179,43 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// The statistics of the storage engine.
-    public var storageStatistics: StorageStatistics { engine.statistics }
+    package var storageStatistics: StorageStatistics { engine.statistics }
 
     /// The partitions with copies that this node still has to send to the owners.
-    public var outboundPartitions: PartitionSet { control.outboundPartitions }
+    package var outboundPartitions: PartitionSet { control.outboundPartitions }
 
     /// The progress of this node's pulls of the partitions that it owns.
-    public var inboundProgress: InboundTransfer.Progress { control.inboundProgress }
+    package var inboundProgress: InboundTransfer.Progress { control.inboundProgress }
 
     /// The recipients for which this node has hints or marked partitions.
-    public var hintRecipients: [NodeID] { control.hintRecipients }
+    package var hintRecipients: [NodeID] { control.hintRecipients }
 
     /// What an operator should know (``ControlPlane/notes``).
-    public var notes: [String] { control.notes }
+    package var notes: [String] { control.notes }
 
     /// The value of ``ObjectStore/rebuiltCopies``.
-    public var rebuiltCopies: Int { store.rebuiltCopies }
+    package var rebuiltCopies: Int { store.rebuiltCopies }
 
     /// The marked partitions: those that have to be sent to an owner as a whole, because hints for it were not stored.
-    public var dirtyPartitions: [DirtyPartition] { store.dirtyPartitions }
+    package var dirtyPartitions: [DirtyPartition] { store.dirtyPartitions }
 
     /// The number of keys that the node has deleted before their expiry.
     package var expiredEarly: UInt64 { control.earlyExpiry?.machine.count ?? 0 }
 
     /// The writes that this node has applied as their coordinator during the last event.
-    public var coordinatedWrites: [(object: Object, dot: Dot)] { storage.mailbox.coordinated }
+    package var coordinatedWrites: [(object: Object, dot: Dot)] { storage.mailbox.coordinated }
 
     /// Whether ``commit(at:into:)`` has something to store or to read.
-    public var hasUncommitted: Bool { storage.hasUncommitted }
+    package var hasUncommitted: Bool { storage.hasUncommitted }
 
     /// The IDs of the operations that the next commit stores, in order.
-    public var uncommittedCalls: [CallID] { storage.pass?.calls ?? [] }
+    package var uncommittedCalls: [CallID] { storage.pass?.calls ?? [] }
 
     /// Returns the answers to queries since the last call.
     package func takeQueryAnswers() -> [(answer: QueryAnswer, client: UInt64)] { queries.takeAnswers() }
 
     /// The number of requests, calls and transfers in progress; 0 if the node is idle.
-    public var workCount: Int {
+    package var workCount: Int {
         shards.reduce(
             calls.count + (hasUncommitted ? 1 : 0) + control.outboundPartitions.count + control.hintRecipients.count
         ) {
@@ -224,7 +224,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// The time at which ``expire(at:into:)`` has to be called next.
-    public var nextDeadline: Instant? {
+    package var nextDeadline: Instant? {
         // This is on the hot path: drivers read it after every event.
         var earliest = Self.earliest(of: shards)
         if let deadline = control.nextDeadline {
@@ -262,26 +262,17 @@ public final class SingleThreadedNode: StateMachine {
     /// Stores the prepared operations as one batch, and reports the result to the shards and the control plane. Returns
     /// the failure if some of the batch may not have been stored.
     @discardableResult
-    public func commit(at now: Instant, into effects: inout Effects<NodeEffect>) -> StorageFailure? {
+    package func commit(at now: Instant, into effects: inout Effects<NodeEffect>) -> StorageFailure? {
         readClock(at: now)
         let failure = storage.commit(endedBy: endedBy(at: now), into: &inbox, &effects)
         handleInternalEvents(at: now, into: &effects)
         return failure
     }
 
-    /// Serves a client's query. The answer is among those that ``takeQueryAnswers()`` returns, now or later. A new case
-    /// of `NodeEvent` would break other drivers.
+    /// Serves a client's query. The answer is among those that ``takeQueryAnswers()`` returns, now or later.
     package func serve(_ query: KeyQuery, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
         inbox.emit(.query(.requested(query, client: client)))
-        handleInternalEvents(at: now, into: &effects)
-    }
-
-    /// Does what ``NodeEvent/request(_:client:)`` does, for a request of any kind.
-    package func serve(_ request: KeyRequest, client: UInt64, at now: Instant, into effects: inout Effects<NodeEffect>)
-    {
-        readClock(at: now)
-        begin(request, client: client, at: now, into: &effects)
         handleInternalEvents(at: now, into: &effects)
     }
 
@@ -291,7 +282,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// Handles an event and all internal events that result from it.
-    public func receive(_ event: consuming NodeEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
+    package func receive(_ event: consuming NodeEvent, at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
         switch consume event {
         case .start(let seeds):
@@ -300,7 +291,7 @@ public final class SingleThreadedNode: StateMachine {
             control.receive(.start(seeds: seeds), at: now, into: &controlEffects)
             executeControlEffects(at: now, into: &effects)
         case .request(let request, let client):
-            begin(KeyRequest(request), client: client, at: now, into: &effects)
+            begin(request, client: client, at: now, into: &effects)
         case .list(let request, let client):
             inbox.emit(.control(.list(request, request: client)))
         case .datagram(let bytes, let address):
@@ -374,7 +365,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// Handles all deadlines up to `now`.
-    public func expire(at now: Instant, into effects: inout Effects<NodeEffect>) {
+    package func expire(at now: Instant, into effects: inout Effects<NodeEffect>) {
         readClock(at: now)
         calls.expire(at: now).forEach { handle($0) }
         if storage.maintainsAt <= now { storage.maintain(endedBy: endedBy(at: now), into: &inbox, &effects) }
@@ -383,7 +374,7 @@ public final class SingleThreadedNode: StateMachine {
         queries.expire(in: self, into: &effects)
         groups?.expire(at: now, into: &effects)
         for index in shards.indices {
-            shards[index].handleAlarms(at: now, into: &shardEffects)
+            shards[index].expire(at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         }
         handleInternalEvents(at: now, into: &effects)
@@ -392,7 +383,7 @@ public final class SingleThreadedNode: StateMachine {
     /// Compacts the log by reading about `budget` bytes. Call it again while the result's
     /// ``CompactionProgress/hasMore`` is `true`.
     @discardableResult
-    public func compact(budget: Int, at now: Instant) throws(StorageFailure) -> CompactionProgress {
+    package func compact(budget: Int, at now: Instant) throws(StorageFailure) -> CompactionProgress {
         let progress = try engine.compactStep(budget: budget, endedBy: endedBy(at: now))
         let damage = engine.takeDamage()
         store.restoreGeneration(damagedIn: damage)
@@ -424,7 +415,7 @@ public final class SingleThreadedNode: StateMachine {
     }
 
     /// Stops the node cleanly: makes everything durable and closes the engine. Do not use the node afterwards.
-    public func close() throws(StorageFailure) {
+    package func close() throws(StorageFailure) {
         try store.commit()
         try engine.close()
     }
@@ -440,7 +431,7 @@ public final class SingleThreadedNode: StateMachine {
             inbox.emit(.shard(index, event))
             return
         }
-        shards[index].handle(event, at: now, into: &shardEffects)
+        shards[index].receive(event, at: now, into: &shardEffects)
         executeShardEffects(index, into: &effects)
     }
 
@@ -465,7 +456,7 @@ public final class SingleThreadedNode: StateMachine {
         switch consume event {
         case .shard(let index, let event):
             if case .loaded = event { shards[index].note(forgettings: store.reader.forgettings, into: &shardEffects) }
-            shards[index].handle(event, at: now, into: &shardEffects)
+            shards[index].receive(event, at: now, into: &shardEffects)
             executeShardEffects(index, into: &effects)
         case .query(let event):
             queries.handle(event, in: self, into: &effects)

@@ -11,7 +11,7 @@ import WireFormat
 /// Passes each published message to all members that can be reached, once, and adds up the numbers of their
 /// subscribers. The messages of one node keep their order, because they share a connection to each member.
 struct ChannelRelay {
-    typealias Completion = @Sendable (Result<Int, KeyFailure>) -> Void
+    typealias Completion = @Sendable (Result<Int, RequestFailure>) -> Void
 
     private struct Publication {
         let completion: Completion

@@ -22,7 +22,7 @@ final class ConnectionQueries: Sendable {
 
     /// Begins the query in a frame, or passes the reason for refusing it to `refuse`.
     func begin(
-        _ frame: Frame, for caller: ControlCaller, in client: RequestContext, refuse: (KeyFailure) -> Void
+        _ frame: Frame, for caller: ControlCaller, in client: RequestContext, refuse: (RequestFailure) -> Void
     ) throws(DecodingFailure) {
         // A slice would keep the whole buffer of the connection while the query waits.
         var payload: ByteBuffer = frame.payload.detached

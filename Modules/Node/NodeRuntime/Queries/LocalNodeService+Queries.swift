@@ -26,7 +26,7 @@ extension LocalNodeService: QueryService, PollService {
         }
     }
 
-    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, KeyFailure>) -> Void) {
+    func publish(_ message: ChannelMessage, completion: @escaping @Sendable (Result<Int, RequestFailure>) -> Void) {
         inBatch {
             $0.channels.publish(message, in: $0.machine.view, over: $0.peers, completion: completion)
         } stopped: {

@@ -24,7 +24,7 @@ struct RedisPolls {
     private static let patience: Duration = .seconds(1)
     /// The bytes that the answers to all open polls may take.
     private static let byteLimit: Int = 4 * RedisAnswer.byteLimit
-    private static let busy: KeyFailure = .busy(retryAfterMilliseconds: 100)
+    private static let busy: RequestFailure = .busy(retryAfterMilliseconds: 100)
 
     var respondents: [PollService.Respondent] = []
     private var calls: PeerCalls<(poll: UInt64, member: MissingMember)> = PeerCalls(capacity: 1 << 12)

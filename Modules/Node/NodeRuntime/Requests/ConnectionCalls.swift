@@ -33,7 +33,7 @@ struct ConnectionCalls {
 
     /// Begins a `CopyRequest` or a `SalvageRequest`, which follows its timeout in milliseconds.
     func copy(_ payload: inout ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?)
-        throws(DecodingFailure) -> KeyFailure?
+        throws(DecodingFailure) -> RequestFailure?
     {
         guard let claim = claimed ?? service.groupFrames.claim(payload.readableBytes) else {
             return FrameBudget.refusal
@@ -59,7 +59,7 @@ struct ConnectionCalls {
     /// Begins an `ApplyRequest`, on the event loop of its connection.
     func apply(
         _ payload: ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?, on eventLoop: any EventLoop
-    ) throws(DecodingFailure) -> KeyFailure? {
+    ) throws(DecodingFailure) -> RequestFailure? {
         guard let claim = claimed ?? service.groupFrames.claim(payload.readableBytes) else {
             return FrameBudget.refusal
         }
@@ -92,7 +92,7 @@ struct ConnectionCalls {
 
     /// Begins any request about the cluster, including those that change it.
     func askCluster(_ payload: inout ByteBuffer, for caller: ControlCaller, isPeer: Bool) throws(DecodingFailure)
-        -> KeyFailure?
+        -> RequestFailure?
     {
         let request = try ClusterRequest(decoding: &payload)
         return failure { () throws(GateRefusal) in
@@ -103,7 +103,7 @@ struct ConnectionCalls {
     }
 
     func serveBackup(_ payload: inout ByteBuffer, for caller: ControlCaller, claimed: FrameBudget.Claim?)
-        throws(DecodingFailure) -> KeyFailure?
+        throws(DecodingFailure) -> RequestFailure?
     {
         let request = try BackupRequest(decoding: &payload)
         return failure { () throws(GateRefusal) in
@@ -114,7 +114,7 @@ struct ConnectionCalls {
         }
     }
 
-    func readSnapshot(_ payload: ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> KeyFailure? {
+    func readSnapshot(_ payload: ByteBuffer, for caller: ControlCaller) throws(DecodingFailure) -> RequestFailure? {
         let request = try ReaderRequest(packed: payload)
         return failure { () throws(GateRefusal) in
             try service.serve(request, byteCount: payload.readableBytes, in: waitingClient) { [control] answer in
@@ -124,7 +124,7 @@ struct ConnectionCalls {
     }
 
     func runSecurityCommand(_ payload: inout ByteBuffer, for caller: ControlCaller) throws(DecodingFailure)
-        -> KeyFailure?
+        -> RequestFailure?
     {
         let command = try SecurityCommand(decoding: &payload)
         return failure { () throws(GateRefusal) in
@@ -143,7 +143,7 @@ struct ConnectionCalls {
         }
     }
 
-    private func failure(of begin: () throws(GateRefusal) -> Void) -> KeyFailure? {
+    private func failure(of begin: () throws(GateRefusal) -> Void) -> RequestFailure? {
         do {
             try begin()
             return nil

@@ -23,7 +23,7 @@ struct FrameBudget: Sendable {
         func end() { budget.giveBack(byteCount.exchange(0, ordering: .relaxed)) }
     }
 
-    static let refusal: KeyFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
+    static let refusal: RequestFailure = .busy(retryAfterMilliseconds: AdmissionQueue.retryAfterMilliseconds)
 
     private let largeBytes: Int
     private let small: ByteBudget

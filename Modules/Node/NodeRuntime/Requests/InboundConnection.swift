@@ -152,17 +152,17 @@ final class InboundConnection: RPCConnectionDelegate {
                 .rejected(
                     frame.kind, from: connection.remote?.address ?? "unknown", error, isFirst: !hasRefused)))
         hasRefused = true
-        fail(frame, KeyFailure(.refused(frame.kind, error), code: .invalid))
+        fail(frame, .refused(frame.kind, error))
     }
 
     /// Responds to a request with a failure, at the end of the batch.
-    private func fail(_ frame: Frame, _ failure: KeyFailure) {
+    private func fail(_ frame: Frame, _ failure: RequestFailure) {
         if responses.fail(kind: frame.kind, requestID: frame.requestID, failure) {
             shard.flushLater(self)
         }
     }
 
-    private func fail(_ frame: Frame, ifRefused failure: KeyFailure?) {
+    private func fail(_ frame: Frame, ifRefused failure: RequestFailure?) {
         if let failure { fail(frame, failure) }
     }
 
@@ -277,7 +277,7 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Responds to a request that the node has no room for, as its shard would.
-    private func refuse(_ requestID: UInt64, of kind: FrameKind, _ failure: KeyFailure) {
+    private func refuse(_ requestID: UInt64, of kind: FrameKind, _ failure: RequestFailure) {
         guard connection.isOpen else { return }
         let needsFlush =
             kind == .request

@@ -26,7 +26,7 @@ final class LargeFrames {
 
     /// Handles the header of an incomplete frame. If it is large, `next` gets the refusal or `nil`, now or later.
     func announce(
-        _ header: FrameHeader, length: Int, in client: RequestContext, then next: @escaping (KeyFailure?) -> Void
+        _ header: FrameHeader, length: Int, in client: RequestContext, then next: @escaping (RequestFailure?) -> Void
     ) {
         let isForKeys = header.kind == .request && header.flags.isEmpty
         let isLargeRestore = header.kind.carriesRestores && length > FrameHeader.defaultLengthLimit
@@ -55,7 +55,7 @@ final class LargeFrames {
     }
 
     /// Returns why a client may not restore. Only one that may can make the node hold a frame of that size.
-    private func refusalOfRestore(in client: RequestContext) -> KeyFailure? {
+    private func refusalOfRestore(in client: RequestContext) -> RequestFailure? {
         var restorer: RequestContext = client
         restorer.suitsStandby = true
         do throws(GateRefusal) {
@@ -67,7 +67,9 @@ final class LargeFrames {
     }
 
     /// Returns why an announced frame is refused. The line only paces frames, so most kinds also need a claim.
-    private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>) -> KeyFailure? {
+    private func claimRoom(for kind: FrameKind, length: Int, after passage: WaitingLine.Passage<Void>)
+        -> RequestFailure?
+    {
         if case .refused(let failure) = passage { return failure }
         guard kind != .request, connection.isOpen else { return nil }
         claim = budget.claim(length)

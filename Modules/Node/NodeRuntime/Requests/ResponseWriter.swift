@@ -37,7 +37,7 @@ final class ResponseWriter {
         return isFirstUnflushed(after: outcome)
     }
 
-    func fail(kind: FrameKind, requestID: UInt64, _ failure: KeyFailure) -> Bool {
+    func fail(kind: FrameKind, requestID: UInt64, _ failure: RequestFailure) -> Bool {
         let outcome = connection.send(kind: kind, flags: [.reply, .failure], requestID: requestID) {
             failure.encode(into: &$0, isExtended: readsExtensions)
         }

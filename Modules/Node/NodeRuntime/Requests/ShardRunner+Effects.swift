@@ -23,7 +23,7 @@ extension ShardRunner {
             guard !pendingEvents.isEmpty else { return }
             pendingEvents.drain { event in
                 activeTracing?.note(event)
-                machine.handle(event, at: now, into: &effects)
+                machine.receive(event, at: now, into: &effects)
             }
         }
     }

@@ -140,7 +140,7 @@ final class ShardRunner: @unchecked Sendable {
     func handleNow(_ event: consuming RequestEvent) {
         if batchBegan == nil { batchBegan = now }
         activeTracing?.note(event)
-        machine.handle(event, at: now, into: &effects)
+        machine.receive(event, at: now, into: &effects)
         carryOutEffects()
     }
 
@@ -212,7 +212,7 @@ final class ShardRunner: @unchecked Sendable {
     private func expire() {
         timer.cancel()
         now = Clock.now()
-        machine.handleAlarms(at: now, into: &effects)
+        machine.expire(at: now, into: &effects)
         carryOutEffects()
         activeTracing?.sweep(at: now, of: machine)
         finishBatchSoon()

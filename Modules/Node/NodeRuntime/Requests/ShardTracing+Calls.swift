@@ -14,9 +14,9 @@ extension ShardTracing {
     func note(_ event: RequestEvent) {
         switch event {
         case .replicaResponse(let call, let response):
-            end(call, response.outcome, asksTime: response.isTime)
+            end(call, SpanOutcome(response), asksTime: response.isTime)
         case .loaded(let call, let result): end(call, SpanOutcome(result))
-        case .matched(let call): end(call, PeerResponse.same.outcome)
+        case .matched(let call): end(call, SpanOutcome(PeerResponse.same))
         case .prepared(let call, .refused(let refusal)): end(call, SpanOutcome(refusal))
         case .committed(let call, let failure): end(call, failure == nil ? .success("stored") : .error("storage"))
         case .lost(let node):
@@ -33,7 +33,7 @@ extension ShardTracing {
         case .reply(let response, let caller):
             respond(to: caller, SpanOutcome(of: response))
         case .answerPeer(let response, let caller):
-            if !response.isTime { respond(to: caller, response.outcome) }
+            if !response.isTime { respond(to: caller, SpanOutcome(response)) }
         case .followUp(let caller):
             followedUp = caller
         case .load(let call, _, _, _):
@@ -133,10 +133,6 @@ extension PeerRequest {
 }
 
 extension PeerResponse {
-    fileprivate var outcome: SpanOutcome {
-        if case .same = self { .success("same") } else { SpanOutcome(ReplicaResponse(self)) }
-    }
-
     fileprivate var isTime: Bool {
         if case .time = self { true } else { false }
     }
@@ -152,7 +148,7 @@ extension SpanOutcome {
     fileprivate init(_ loaded: Result<Object?, StorageFailure>) {
         self =
             switch loaded {
-            case .success(let object): SpanOutcome(ReplicaResponse.copy(object))
+            case .success(let object): SpanOutcome(PeerResponse.copy(object))
             case .failure(.damaged): .error("damaged")
             case .failure(.busy): .error("busy")
             case .failure: .error("storage")

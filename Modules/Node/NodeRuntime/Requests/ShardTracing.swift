@@ -58,7 +58,7 @@ final class ShardTracing {
     /// Starts the span of a request from this process, in the context of its task.
     func begin(_ request: KeyRequest, from caller: Caller, in context: ServiceContext) {
         begin(caller) {
-            tracer.startSpan(ofOperation: RequestSpan.name(ofKeyRequest: request), kind: .internal, in: context)
+            tracer.startSpan(ofOperation: RequestSpan.name(of: request), kind: .internal, in: context)
         }
     }
 
@@ -71,7 +71,7 @@ final class ShardTracing {
                 if isActive { forget(caller) }
                 return
             }
-            let name = RequestSpan.name(ofKeyRequest: request)
+            let name = RequestSpan.name(of: request)
             begin(caller) { tracer.startSpan(ofOperation: name, kind: .server, in: context) }
         case .replicaRequest(let request, let caller):
             guard let carrier, let context = tracer.context(ofPeer: carrier) else { return }

@@ -5,7 +5,7 @@ import GossipNetwork
 import LoadControl
 import NIOCore
 import NIOPosix
-public import NodeCore
+import NodeCore
 import NodeGate
 public import NodeMetrics
 import NodeSecurity
@@ -23,7 +23,7 @@ import WireFormat
 /// ```swift
 /// let server = try await NodeServer.start(ServerConfiguration(), logger: logger)
 /// await server.whenServing()
-/// server.service.serve(.get(GetRequest(key: ByteBuffer(string: "greeting")))) { print($0) }
+/// server.service.perform(.get(GetRequest(key: ByteBuffer(string: "greeting"))), via: .embedded) { print($0) }
 /// await server.stop()
 /// ```
 public final class NodeServer: Sendable {
@@ -31,7 +31,7 @@ public final class NodeServer: Sendable {
     public static let version = Release.version
 
     /// The node's API for HTTP and embedding programs.
-    public var service: any NodeService { gatedService }
+    package var service: any NodeService { gatedService }
     /// The name of the node.
     public let name: String
     /// The endpoint at which peers and clients reach the node.

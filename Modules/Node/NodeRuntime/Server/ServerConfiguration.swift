@@ -103,32 +103,17 @@ public struct ServerConfiguration: Sendable {
     /// The hash function that maps keys to tokens in a new cluster. `nil` stands for the default, or for that of the
     /// cluster that the node joins.
     public var hash: KeyHash?
-    /// R for requests that do not specify it.
+    /// R for requests that do not specify it. With `local`, it is a majority of the key's owners in this node's zone.
     public var read = ShardConfiguration().read
     /// W for requests that do not specify it.
     public var write = ShardConfiguration().write
-    /// Whether reads that do not specify R use a local quorum in place of ``read``: a majority of the key's owners in
-    /// this node's zone.
-    public var readsLocally: Bool = false
-    /// Whether writes that do not specify W use a local quorum in place of ``write``.
-    public var writesLocally: Bool = false
-    /// `--read`.
-    package var readLevel: QuorumLevel {
-        get { QuorumLevel(read, isLocal: readsLocally) }
-        set { (read, readsLocally) = (newValue.size, newValue == .local) }
-    }
-    /// `--write`.
-    package var writeLevel: QuorumLevel {
-        get { QuorumLevel(write, isLocal: writesLocally) }
-        set { (write, writesLocally) = (newValue.size, newValue == .local) }
-    }
     /// Whether one replica is enough for both.
     package var servesAlone: Bool {
-        [readLevel, writeLevel].allSatisfy { $0 == .size(.one) || $0 == .size(.count(1)) }
+        [read, write].allSatisfy { $0 == .one || $0 == .count(1) }
     }
     /// Whether a local quorum is enough for both.
     package var servesLocally: Bool {
-        [readLevel, writeLevel].allSatisfy { [.local, .size(.one), .size(.count(1))].contains($0) }
+        [read, write].allSatisfy { [.local, .one, .count(1)].contains($0) }
     }
     /// Whether a read first asks only as many replicas as it needs, and the others only if these are slow. If not, it
     /// asks all at once.
@@ -261,8 +246,8 @@ extension ServerConfiguration {
         control.evictAfter = evictAfter
         control.trustDiskAfter = trustDiskAfter
         control.whenFull = whenFull
-        control.usesLocalQuorums = readsLocally || writesLocally
-        (control.listing.read, control.listing.readsLocally) = (readLevel.size, readsLocally)
+        control.usesLocalQuorums = read == .local || write == .local
+        control.listing.read = read
         control.listing.timeout = timeout
         control.repair.period = max(compareEvery, .seconds(1))
         control.repair.scrubPeriod = max(scrubEvery, .seconds(1))
@@ -276,8 +261,7 @@ extension ServerConfiguration {
     /// Returns the settings of the shards, which serve requests.
     func shard(bootID: UInt64, isTraced: Bool) -> ShardConfiguration {
         var shard = ShardConfiguration()
-        (shard.read, shard.readsLocally) = (readLevel.size, readsLocally)
-        (shard.write, shard.writesLocally) = (writeLevel.size, writesLocally)
+        (shard.read, shard.write) = (read, write)
         shard.isHedging = isHedging
         shard.timeout = timeout.nanoseconds
         shard.isDurable = engine == .log && durability == .sync

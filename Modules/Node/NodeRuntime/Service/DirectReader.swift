@@ -49,7 +49,7 @@ final class DirectReader: Sendable {
             .request(
                 AnsweredRequest(operation: .get, interface: .embedded, outcome: .ok, nanoseconds: nanoseconds, shard: 0)
             ))
-        if object.siblings.count > 1, let read = SiblingRead(.found(object), at: control.storage.time.milliseconds()) {
+        if object.siblings.count > 1, let read = SiblingRead(of: object, at: control.storage.time.milliseconds()) {
             observers.observe(.siblings(read))
         }
         return object

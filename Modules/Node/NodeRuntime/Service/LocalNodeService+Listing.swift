@@ -12,10 +12,6 @@ extension LocalNodeService {
 }
 
 extension RequestFailure {
-    static let stopped: RequestFailure = RequestFailure(KeyFailure.stopped)
-}
-
-extension KeyFailure {
     /// The failure of a listing at a node that has stopped.
-    static let stopped = KeyFailure.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
+    static let stopped = RequestFailure.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
 }

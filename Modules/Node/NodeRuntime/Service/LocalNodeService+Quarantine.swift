@@ -87,7 +87,7 @@ extension LocalNodeService {
         onFailure: @escaping @Sendable (String) -> Void
     ) {
         guard let put = puts.first else { return completion() }
-        serve(.put(put)) { response in
+        perform(.put(put), via: .embedded) { response in
             switch response {
             case .failed(.tooLarge), .failed(.tooManySiblings):
                 return self.merge(puts, of: put.key) { failure in
@@ -105,7 +105,8 @@ extension LocalNodeService {
     private func merge(
         _ puts: ArraySlice<PutRequest>, of key: ByteBuffer, completion: @escaping @Sendable (String?) -> Void
     ) {
-        serve(.get(GetRequest(key: key, options: RequestOptions(read: .quorum, sloppy: false)))) { [control] response in
+        let read: GetRequest = GetRequest(key: key, options: RequestOptions(read: .quorum, sloppy: false))
+        perform(.get(read), via: .embedded) { [control] response in
             if case .failed(let failure) = response { return completion("\(failure)") }
             let current: Object = if case .found(let object) = response { object } else { Object() }
             let object: Object = Object(

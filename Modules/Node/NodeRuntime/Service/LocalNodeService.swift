@@ -17,7 +17,7 @@ import WireFormat
 
 /// The running node behind its gate. Requests for keys go to a shard, and questions about the cluster to the control
 /// plane.
-final class LocalNodeService: NodeService, KeyService {
+final class LocalNodeService: NodeService {
     let valueByteLimit: Int
     let clusterName: String
     let shards: [ShardRunner]

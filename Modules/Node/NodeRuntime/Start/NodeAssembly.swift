@@ -156,7 +156,7 @@ struct NodeAssembly {
     ) -> [ShardRunner] {
         loops.enumerated().map { index, loop in
             var own: ShardConfiguration = shared
-            (own.index, own.readsByHash, own.writesBackSloppyReads) = (index, true, true)
+            own.index = index
             return ShardRunner(
                 index: index, machine: RequestShard(configuration: own, view: view), eventLoop: loop, storage: storage,
                 control: { control.receive($0) }, observers: observers, tracer: tracer)

@@ -1,4 +1,5 @@
 import ConnectionAdmission
+import Coordinator
 import NIOCore
 import NIOPosix
 import NodeCore
@@ -66,8 +67,8 @@ struct RPCPort {
         for node: NodeID, _ configuration: ServerConfiguration, features: ProtocolFeatures = []
     ) throws(StartFailure) -> Hello {
         var features: ProtocolFeatures = features.union([.localQuorums, .largeFrames])
-        if configuration.readsLocally { features.insert(.readsLocally) }
-        if configuration.writesLocally { features.insert(.writesLocally) }
+        if configuration.read == .local { features.insert(.readsLocally) }
+        if configuration.write == .local { features.insert(.writesLocally) }
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,

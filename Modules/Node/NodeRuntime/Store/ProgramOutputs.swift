@@ -21,7 +21,7 @@ final class ProgramOutputs: Sendable {
 
     /// Returns an interpreter that throws instead of returning an output that does not fit.
     func limiting(_ interpreter: @escaping ProgramInterpreter) -> ProgramInterpreter {
-        { (program, state) throws(KeyFailure) in
+        { (program, state) throws(RequestFailure) in
             let output: ByteBuffer = try interpreter(program, &state)
             guard output.readableBytes > Self.smallByteCount else { return output }
             let limit: Int = max(self.byteLimit, 4 * state.valueByteLimit)

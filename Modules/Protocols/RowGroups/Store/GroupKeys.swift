@@ -100,7 +100,7 @@ package struct GroupKeys: Sendable {
         return mark
     }
 
-    private static func result(of failure: KeyFailure) -> StoreResult {
+    private static func result(of failure: RequestFailure) -> StoreResult {
         let kind: GroupFailure.Kind =
             switch failure {
             case .tooLarge: .tooLarge
@@ -109,7 +109,7 @@ package struct GroupKeys: Sendable {
             default: .unavailable
             }
         // A page may be stored although its program is not applied, so the reason must not speak of an outcome.
-        let cause: KeyFailure =
+        let cause: RequestFailure =
             switch failure {
             case .full(let what, _): .full(what, outcome: .notApplied)
             case .storage(let what, _): .storage(what, outcome: .notApplied)

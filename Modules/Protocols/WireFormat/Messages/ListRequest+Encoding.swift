@@ -9,7 +9,7 @@ public import StateMachines
 //
 //     1   page      next cursor 8 bytes, 0 after the last page; list of keys, each with its length; list of missing
 //                   members, each with 16 bytes and its name
-//     2   failure   as in RequestFailure+Encoding, with extension fields
+//     2   failure   as in RequestFailure+Encoding, with extension fields, but without the code of `invalid`
 
 extension ListRequest {
     func encode(into buffer: inout ByteBuffer) {
@@ -48,7 +48,8 @@ extension Result where Success == KeyPage, Failure == RequestFailure {
             }
         case .failure(let failure):
             buffer.writeInteger(Tag.failure.rawValue)
-            failure.encode(into: &buffer, isExtended: true)
+            let isExtended: Bool = if case .invalid = failure { false } else { true }
+            failure.encode(into: &buffer, isExtended: isExtended)
         }
     }
 

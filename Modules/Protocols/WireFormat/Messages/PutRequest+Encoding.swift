@@ -1,6 +1,6 @@
 import Causality
-public import Coordinator
-public import StateMachines
+import Coordinator
+import StateMachines
 
 // A write: small fields first, the value last.
 //
@@ -27,12 +27,6 @@ extension PutRequest {
         static let precondition: UInt8 = 3 << 4
         static let timeToLive: UInt8 = 1 << 6
         static let all: UInt8 = 0x7f
-    }
-
-    /// Writes the request, without allocations other than the buffer's.
-    public func encode(into buffer: inout ByteBuffer) {
-        let request: WriteRequest = WriteRequest(self)
-        buffer.writeFields(byteLimit: request.encodedByteLimit) { request.encode(into: &$0) }
     }
 
     func encode(into writer: inout FieldWriter) {
@@ -71,15 +65,8 @@ extension PutRequest {
         return count
     }
 
-    /// Decodes what ``encode(into:)`` wrote. Key and value are slices. A value may be as long as a frame: the node
-    /// itself enforces its limit for clients, with an error that names it.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            PutRequest(try WriteRequest(decoding: &reader))
-        }
-    }
-
-    /// Decodes what follows the byte `given`.
+    /// Decodes what follows the byte `given`. The value is a slice, and may be as long as a frame: the node itself
+    /// enforces its limit for clients, with an error that names it.
     init(key: ByteBuffer, options: RequestOptions, given: UInt8, decoding reader: inout FieldReader)
         throws(DecodingFailure)
     {

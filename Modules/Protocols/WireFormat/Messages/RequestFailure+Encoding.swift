@@ -1,6 +1,6 @@
-public import Coordinator
+import Coordinator
 import Ring
-public import StateMachines
+import StateMachines
 
 // A tag of one byte, then its fields. Numbers are varints; the outcome is a byte, 0 not applied, 1 unknown.
 //
@@ -18,13 +18,15 @@ public import StateMachines
 //     missing members          with 1 and 2: number ≤ 64, then each with 16 bytes and its name (varint length,
 //                              UTF-8 of at most 64 bytes)
 //     unattainable             with 7, whose text describes it: 1 byte, 0 r, 1 w, 2 pr, 3 pw, 4 dw; required, replicas
-//     code                     with 7: 1 byte, a `KeyFailure.Code`
+//     code                     with 7 and 8: 1 byte, a `Code`
+//
+// A failure without a tag travels as 7, with its description as the text, or as 8. An extension field names it.
 
 extension RequestFailure {
     /// The maximum length of a failure's text in bytes; longer text is truncated at a character.
-    public static let textByteLimit = 1024
+    package static let textByteLimit = 1024
     /// The maximum size of a failure in bytes.
-    public static let encodedByteLimit =
+    package static let encodedByteLimit =
         7 + 2 * ByteBuffer.varintByteLimit + PositionSet.capacity * (2 * NodeID.byteCount + 1 + Member.nameByteLimit)
 
     private enum Tag: UInt8 {
@@ -32,9 +34,46 @@ extension RequestFailure {
         case timeout, busy, tooLarge, tooManySiblings, preconditionFailed, invalid, storage
     }
 
+    /// Which failure a text stands for. Without a code, the failure is what its tag says.
+    private enum Code: UInt8 {
+        case invalid, denied, lacksAtomicOperations, lacksKeyQueries, timeIsDisputed, valueIsStructured
+        /// The only one with the tag `storage`.
+        case full
+
+        /// Returns the failure that a text with the tag `invalid` describes.
+        func failure(describedBy text: String) -> RequestFailure {
+            func reason(after empty: RequestFailure) -> String {
+                String(decoding: text.utf8.trimmingPrefix(empty.description.utf8), as: UTF8.self)
+            }
+            return switch self {
+            case .invalid, .full: .invalid(text)
+            case .denied: .denied(reason(after: .denied("")))
+            case .lacksAtomicOperations:
+                .unsupported(.atomicOperations, reason(after: .unsupported(.atomicOperations, "")))
+            case .lacksKeyQueries: .unsupported(.keyQueries, reason(after: .unsupported(.keyQueries, "")))
+            case .timeIsDisputed: .timeIsDisputed
+            case .valueIsStructured: .valueIsStructured
+            }
+        }
+    }
+
+    private var code: Code? {
+        switch self {
+        case .invalid: .invalid
+        case .denied: .denied
+        case .unsupported(.atomicOperations, _): .lacksAtomicOperations
+        case .unsupported(.keyQueries, _): .lacksKeyQueries
+        case .timeIsDisputed: .timeIsDisputed
+        case .valueIsStructured: .valueIsStructured
+        case .full: .full
+        case .unavailable, .timeout, .unattainable, .busy, .tooLarge, .tooManySiblings, .preconditionFailed, .storage:
+            nil
+        }
+    }
+
     /// Writes the failure, at most ``encodedByteLimit`` bytes, with the first 64 missing members. Extension fields are
     /// only written if the receiver reads them.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
         switch self {
         case .unavailable(let required, let available, let missing, let outcome):
             buffer.writeMultipleIntegers(Tag.unavailable.rawValue, outcome.rawValue)
@@ -70,13 +109,14 @@ extension RequestFailure {
             buffer.writeNumber(limit)
         case .preconditionFailed:
             buffer.writeInteger(Tag.preconditionFailed.rawValue)
-        case .invalid(let text):
+        case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured:
             buffer.writeInteger(Tag.invalid.rawValue)
-            buffer.writePrefixed(text.cut(toByteCount: Self.textByteLimit))
-        case .storage(let text, let outcome):
+            buffer.writePrefixed(description.cut(toByteCount: Self.textByteLimit))
+        case .storage(let text, let outcome), .full(let text, let outcome):
             buffer.writeMultipleIntegers(Tag.storage.rawValue, outcome.rawValue)
             buffer.writePrefixed(text.cut(toByteCount: Self.textByteLimit))
         }
+        if isExtended, let code { buffer.writeExtension(.failureCode) { $0.writeInteger(code.rawValue) } }
     }
 
     private static func encode(_ missing: [MissingMember], into buffer: inout ByteBuffer) {
@@ -91,21 +131,15 @@ extension RequestFailure {
     }
 
     /// Decodes a failure that fills the buffer.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var code: KeyFailure.Code?
-        try self.init(decoding: &buffer, code: &code)
-    }
-
-    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try RequestFailure(decoding: &reader)
         }
-        try decodeExtensions(from: &buffer, code: &code)
+        try decodeExtensions(from: &buffer)
     }
 
     /// Decodes the extension fields up to the end of the buffer.
-    mutating func decodeExtensions(from buffer: inout ByteBuffer, code: inout KeyFailure.Code?) throws(DecodingFailure)
-    {
+    mutating func decodeExtensions(from buffer: inout ByteBuffer) throws(DecodingFailure) {
         try buffer.decodeExtensions("failure") { (tag, field) throws(DecodingFailure) in
             switch (tag, self) {
             case (.missingMembers, .unavailable(let required, let available, _, let outcome)):
@@ -122,8 +156,11 @@ extension RequestFailure {
                 }
                 let required = try field.decodeNumber("required replicas")
                 self = .unattainable(parameter, required: required, replicas: try field.decodeNumber("replicas"))
-            case (.failureCode, .invalid), (.failureCode, .storage):
-                code = KeyFailure.Code(rawValue: try field.decodeInteger("code of a failure")) ?? .invalid
+            case (.failureCode, .invalid(let text)):
+                self = Code(rawValue: try field.decodeInteger("code of a failure"))?.failure(describedBy: text) ?? self
+            case (.failureCode, .storage(let text, let outcome)):
+                let code: Code? = Code(rawValue: try field.decodeInteger("code of a failure"))
+                if code == .full { self = .full(text, outcome: outcome) }
             default: break
             }
         }

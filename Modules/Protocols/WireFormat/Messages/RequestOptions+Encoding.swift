@@ -24,25 +24,25 @@ extension RequestOptions {
     static let encodedByteLimit = 6 + ByteBuffer.varintByteLimit
 
     /// Writes 1 to 16 bytes. A negative timeout is written as 0, and an invalid number of replicas as a value that
-    /// every decoder rejects.
+    /// every decoder rejects. PR, PW and DW cannot be local, and are written as `quorum` instead.
     public func encode(into buffer: inout ByteBuffer) {
         buffer.writeFields(byteLimit: Self.encodedByteLimit) { encode(into: &$0) }
     }
 
     func encode(into writer: inout FieldWriter) {
         var given: UInt8 = sloppy ? Given.sloppy : 0
-        if read != nil || readsLocally { given |= Given.read }
-        if write != nil || writesLocally { given |= Given.write }
+        if read != nil { given |= Given.read }
+        if write != nil { given |= Given.write }
         if primaryRead != nil { given |= Given.primaryRead }
         if primaryWrite != nil { given |= Given.primaryWrite }
         if durableWrite != nil { given |= Given.durableWrite }
         if timeout != nil { given |= Given.timeout }
         writer.writeInteger(given)
-        if let readLevel { writer.writeInteger(readLevel.byte) }
-        if let writeLevel { writer.writeInteger(writeLevel.byte) }
-        if let primaryRead { writer.writeInteger(primaryRead.byte) }
-        if let primaryWrite { writer.writeInteger(primaryWrite.byte) }
-        if let durableWrite { writer.writeInteger(durableWrite.byte) }
+        if let read { writer.writeInteger(read.byte) }
+        if let write { writer.writeInteger(write.byte) }
+        if let primaryRead { writer.writeInteger(primaryRead.withoutZone.byte) }
+        if let primaryWrite { writer.writeInteger(primaryWrite.withoutZone.byte) }
+        if let durableWrite { writer.writeInteger(durableWrite.withoutZone.byte) }
         if let timeout { writer.writeVarint(UInt64(max(timeout, 0))) }
     }
 
@@ -57,23 +57,12 @@ extension RequestOptions {
         let given = try reader.decodeInteger(as: UInt8.self, "options")
         guard given & ~Given.all == 0 else { throw .invalid("options") }
         self.init(sloppy: given & Given.sloppy != 0)
-        if given & Given.read != 0 { readLevel = try QuorumLevel(decoding: &reader) }
-        if given & Given.write != 0 { writeLevel = try QuorumLevel(decoding: &reader) }
-        if given & Given.primaryRead != 0 { primaryRead = try QuorumSize(decoding: &reader) }
-        if given & Given.primaryWrite != 0 { primaryWrite = try QuorumSize(decoding: &reader) }
-        if given & Given.durableWrite != 0 { durableWrite = try QuorumSize(decoding: &reader) }
+        if given & Given.read != 0 { read = try QuorumSize(decoding: &reader, mayBeLocal: true) }
+        if given & Given.write != 0 { write = try QuorumSize(decoding: &reader, mayBeLocal: true) }
+        if given & Given.primaryRead != 0 { primaryRead = try QuorumSize(decoding: &reader, mayBeLocal: false) }
+        if given & Given.primaryWrite != 0 { primaryWrite = try QuorumSize(decoding: &reader, mayBeLocal: false) }
+        if given & Given.durableWrite != 0 { durableWrite = try QuorumSize(decoding: &reader, mayBeLocal: false) }
         if given & Given.timeout != 0 { timeout = Int64(try reader.decodeNumber("timeout")) }
-    }
-}
-
-extension QuorumLevel {
-    private static let localByte: UInt8 = 35
-
-    fileprivate var byte: UInt8 { self == .local ? Self.localByte : size.byte }
-
-    fileprivate init(decoding reader: inout FieldReader) throws(DecodingFailure) {
-        let byte: UInt8 = try reader.decodeInteger("number of replicas")
-        self = byte == Self.localByte ? .local : .size(try QuorumSize(byte: byte))
     }
 }
 
@@ -84,18 +73,16 @@ extension QuorumSize {
         case .one: 32
         case .quorum: 33
         case .all: 34
+        case .local: 35
         }
     }
 
-    fileprivate init(decoding reader: inout FieldReader) throws(DecodingFailure) {
-        try self.init(byte: reader.decodeInteger("number of replicas"))
-    }
-
-    fileprivate init(byte: UInt8) throws(DecodingFailure) {
-        switch byte {
+    fileprivate init(decoding reader: inout FieldReader, mayBeLocal: Bool) throws(DecodingFailure) {
+        switch try reader.decodeInteger(as: UInt8.self, "number of replicas") {
         case 32: self = .one
         case 33: self = .quorum
         case 34: self = .all
+        case 35 where mayBeLocal: self = .local
         case let count where (1...Self.limit).contains(Int(count)): self = .count(count)
         default: throw .invalid("number of replicas")
         }

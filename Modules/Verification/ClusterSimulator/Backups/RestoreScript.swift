@@ -65,7 +65,7 @@ struct RestoreScript {
                 let request: PutRequest = PutRequest(
                     key: Self.keys[key], content: .value(value, contentType: ""), seeing: .seen(seen),
                     options: RequestOptions(write: .one))
-                let response: Response? = cluster.ask(.put(request), of: host)
+                let response: KeyResponse? = cluster.ask(.put(request), of: host)
                 guard case .written = response else {
                     throw Violation(.goodput, "host \(host) answers a write with \(String(describing: response))")
                 }

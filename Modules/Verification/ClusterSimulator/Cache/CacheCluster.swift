@@ -41,7 +41,7 @@ final class CacheCluster {
 
     /// Sends a write that must succeed.
     func write(_ request: KeyRequest, at host: Int) throws(Violation) {
-        let response: Response? = scripted.ask(request, of: host)
+        let response: KeyResponse? = scripted.ask(request, of: host)
         guard case .written = response else {
             throw Violation(.cachesMakeRoom, "\(String(buffer: request.key)) gets \(String(describing: response))")
         }

@@ -48,7 +48,7 @@ final class Evidence {
     }
 
     /// Records the clock of a node that answers a read of a value that expires.
-    func recordClock(of response: Response, to operation: Int, by host: SimulatedHost, at now: Int64) {
+    func recordClock(of response: KeyResponse, to operation: Int, by host: SimulatedHost, at now: Int64) {
         guard case .found(let object) = response, object.siblings.contains(where: { $0.expiry != 0 }),
             let node = host.node
         else { return }

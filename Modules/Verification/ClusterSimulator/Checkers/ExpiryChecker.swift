@@ -18,7 +18,7 @@ struct ExpiryChecker {
     }
 
     /// Checks the response to a read, and records in the history when its values expire.
-    func check(_ response: Response, to operation: Operation, seen reading: ClockReading, in history: inout History)
+    func check(_ response: KeyResponse, to operation: Operation, seen reading: ClockReading, in history: inout History)
         -> Violation?
     {
         guard case .found(let object) = response else { return nil }

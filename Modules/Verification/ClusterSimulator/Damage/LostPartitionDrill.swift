@@ -83,7 +83,7 @@ struct LostPartitionDrill {
         ]
         for host in world.running {
             for request in requests {
-                let response: Response? = cluster.scripted.ask(request, of: host)
+                let response: KeyResponse? = cluster.scripted.ask(request, of: host)
                 let hasFailed: Bool = if case .failed = response { true } else { response == nil }
                 guard hasFailed != toFail else { continue }
                 throw Violation(

@@ -25,7 +25,7 @@ struct UnknownLossScript {
         cluster.run(for: 20_000)
         for host in world.hosts {
             let request: Int = key.begin(.increment(1), at: host)
-            let response: Response? = cluster.responses[request]
+            let response: KeyResponse? = cluster.responses[request]
             if case .failed(.storage(let reason, _)) = response, reason.contains("repair --lost") { continue }
             throw Violation(.damageHealsOrIsNamed, "an increment at host \(host.index) gives \(response as Any)")
         }

@@ -214,7 +214,7 @@ final class LoadedCluster {
         world.submit(.put(put), operation: number, to: connection.host)
     }
 
-    private func finish(_ number: Int, with response: Response) {
+    private func finish(_ number: Int, with response: KeyResponse) {
         guard let call = calls.removeValue(forKey: number) else { return }
         let connection: Connection = connections[call.connection]
         if let ticket = call.ticket { queues[connection.host].leave(ticket, valueBytes: 0, at: world.instant) }

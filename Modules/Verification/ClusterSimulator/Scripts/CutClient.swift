@@ -31,7 +31,7 @@ final class CutClient {
     private var generator: SeededGenerator
     private var pending: Pending?
     /// The responses that have arrived, with their nodes.
-    private var responses: [(node: Int, response: Response?)] = []
+    private var responses: [(node: Int, response: KeyResponse?)] = []
 
     private var cluster: ScriptedCluster { key.cluster }
     /// A value that no other call writes. All have the same length.
@@ -108,7 +108,7 @@ final class CutClient {
     /// Handles the response if it has arrived, and returns whether the call is over.
     func poll() -> Bool {
         guard let current = pending, let response = cluster.responses[current.request] else { return pending == nil }
-        switch pending?.deletion?.receive(KeyResponse(response), now: { 0 }) {
+        switch pending?.deletion?.receive(response, now: { 0 }) {
         case .send(let request):
             pending?.request = cluster.submit(request, to: current.node)
             return false
@@ -121,11 +121,11 @@ final class CutClient {
         return true
     }
 
-    func finish(with response: Response?) {
+    func finish(with response: KeyResponse?) {
         guard let pending = pending.take() else { return }
-        var shown: Response? = response
+        var shown: KeyResponse? = response
         // The count of a `DEL` is not judged either.
-        if case .written(let dot, _) = response, pending.deletion != nil { shown = .written(dot: dot, object: nil) }
+        if let dot = response?.dot, pending.deletion != nil { shown = .written(dot: dot, object: nil) }
         history.record(pending.kind, at: pending.node, during: pending.began...cluster.world.now, response: shown)
         responses.append((pending.node, response))
     }

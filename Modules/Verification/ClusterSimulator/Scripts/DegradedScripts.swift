@@ -72,7 +72,7 @@ struct DegradedScripts {
     /// All disks are full, and clients go on incrementing new and existing keys. Then they make room.
     func fillDisks() throws(Violation) {
         let a: SimulatedHost = key.owners[0]
-        func set(_ name: String, byteCount: Int) -> Response? {
+        func set(_ name: String, byteCount: Int) -> KeyResponse? {
             ask(.set(ByteBuffer(repeating: 48, count: byteCount), contentType: "", .never), of: name, at: a)
         }
         for name in ["large", "shrinking"] { _ = set(name, byteCount: 8000) }
@@ -92,12 +92,12 @@ struct DegradedScripts {
         guard usedBytes() <= before else {
             throw Violation(.roomIsReclaimed, "refused writes have taken \(usedBytes() - before) bytes")
         }
-        let responses: [Response?] = [
+        let responses: [KeyResponse?] = [
             set("shrinking", byteCount: 4000), ask(.expire(Self.term), of: "large", at: a),
             ask(.delete, of: "large", at: a),
         ]
         for response in responses {
-            guard case .written = response else {
+            guard response?.dot != nil else {
                 throw Violation(.roomIsReclaimed, "a full disk refuses a write that makes room")
             }
         }
@@ -108,7 +108,7 @@ struct DegradedScripts {
     func fillReplicas() throws(Violation) {
         let (a, full): (SimulatedHost, ArraySlice<SimulatedHost>) = (key.owners[0], key.owners.dropFirst())
         let name: String = String(buffer: key.key)
-        func set(byteCount: Int) -> Response? {
+        func set(byteCount: Int) -> KeyResponse? {
             ask(.set(ByteBuffer(repeating: 48, count: byteCount), contentType: "", .never), of: name, at: a)
         }
         _ = set(byteCount: 8000)
@@ -130,7 +130,7 @@ struct DegradedScripts {
         }
         _ = cluster.holds.add([.prepare, .accept], to: key.owners[2])
         defer { cluster.holds.lose() }
-        guard case .written = ask(.delete, of: name, at: a) else {
+        guard ask(.delete, of: name, at: a)?.dot != nil else {
             throw Violation(.roomIsReclaimed, "a full replica refuses a delete while another one is silent")
         }
     }
@@ -140,7 +140,7 @@ struct DegradedScripts {
     private func ask(
         _ change: AtomicOperation.Change, if condition: AtomicOperation.Condition = .always, of name: String,
         at host: SimulatedHost
-    ) -> Response? {
+    ) -> KeyResponse? {
         let operation: AtomicOperation = AtomicOperation(change, if: condition)
         return cluster.ask(
             .atomic(AtomicCommand(operation, on: ByteBuffer(string: name), timeout: 2 * FaultInjector.second)),
@@ -159,7 +159,7 @@ struct DegradedScripts {
     }
 
     private func increments(at host: SimulatedHost) -> Bool {
-        if case .written = ask(.increment(1), of: String(buffer: key.key), at: host) { true } else { false }
+        ask(.increment(1), of: String(buffer: key.key), at: host)?.dot != nil
     }
 
     /// Returns what a node says of its quorum, or `nil` if it is not ready.

@@ -53,8 +53,8 @@ struct RacingClient {
 
     func expectSuccess(of requests: Int...) throws(Violation) {
         for request in requests {
-            let response: Response? = cluster.response(to: request)
-            if case .written = response { continue }
+            let response: KeyResponse? = cluster.response(to: request)
+            if response?.dot != nil { continue }
             throw Violation(.goodput, "a write of the script gets \(response.map { "\($0)" } ?? "no response")")
         }
     }

@@ -15,7 +15,7 @@ final class ScriptedCluster {
     let holds: Holds
     var groups: WorldGroups?
     /// The responses that have arrived, by the numbers of their requests.
-    private(set) var responses: [Int: Response] = [:]
+    private(set) var responses: [Int: KeyResponse] = [:]
     private var requestCount = 0
     private(set) var answers: [Int: QueryAnswer] = [:]
     private(set) var listings: [Int: ListResponse] = [:]
@@ -76,7 +76,7 @@ final class ScriptedCluster {
     var hasResponses: Bool { !responses.isEmpty || !listings.isEmpty }
 
     /// Returns these responses, and forgets them.
-    func takeResponses() -> ([Int: Response], [Int: ListResponse]) {
+    func takeResponses() -> ([Int: KeyResponse], [Int: ListResponse]) {
         (exchange(&responses, with: [:]), exchange(&listings, with: [:]))
     }
 
@@ -109,7 +109,7 @@ final class ScriptedCluster {
     }
 
     /// Sends a request to the node of a host, and returns the response, or `nil` if there is none in time.
-    func ask(_ request: KeyRequest, of host: Int) -> Response? {
+    func ask(_ request: KeyRequest, of host: Int) -> KeyResponse? {
         response(to: submit(request, to: host))
     }
 
@@ -141,7 +141,7 @@ final class ScriptedCluster {
     }
 
     /// Waits for the response to a request. Returns `nil` if there is none in time.
-    func response(to number: Int) -> Response? {
+    func response(to number: Int) -> KeyResponse? {
         run(for: 10_000, step: 2) { responses[number] != nil }
         return responses.removeValue(forKey: number)
     }

@@ -79,9 +79,9 @@ struct ScriptedKey {
 
     /// Waits for the result of an increment, which must succeed.
     func sum(of request: Int) throws(Violation) -> String {
-        guard case .written(_, let object?) = cluster.response(to: request),
-            case .value(let bytes, _) = object.siblings.first?.content
-        else { throw Violation(.goodput, "an increment of the script fails") }
+        guard case .returned(let bytes, _, .some) = cluster.response(to: request) else {
+            throw Violation(.goodput, "an increment of the script fails")
+        }
         return String(buffer: bytes)
     }
 

@@ -30,7 +30,7 @@ final class StopScript {
         world.end(host, by: .kill)
         write(for: 20)
         for (number, request) in requests.enumerated() {
-            let response: Response? = cluster.response(to: request)
+            let response: KeyResponse? = cluster.response(to: request)
             if case .failed(let failure) = response, !isHurried {
                 throw Violation(.stopsFailNoWrite, "write \(number) has failed: \(failure)")
             }

@@ -186,7 +186,7 @@ final class SiteClients {
 
     private func collect() throws(Violation) {
         noteReaping()
-        let (responses, listings): ([Int: Response], [Int: ListResponse]) = sites.cluster.takeResponses()
+        let (responses, listings): ([Int: KeyResponse], [Int: ListResponse]) = sites.cluster.takeResponses()
         for (client, call) in calls.enumerated() {
             guard let call else { continue }
             if let response = responses[call.number] {
@@ -199,7 +199,7 @@ final class SiteClients {
         }
     }
 
-    private func handle(_ response: Response, to call: Call, of client: Int) throws(Violation) {
+    private func handle(_ response: KeyResponse, to call: Call, of client: Int) throws(Violation) {
         let failure: RequestFailure? = if case .failed(let failure) = response { failure } else { nil }
         try checkDemand(of: call, failure: failure)
         switch (call.task, response) {

@@ -222,13 +222,13 @@ struct SiteScript {
     }
 
     private func expectValue(at host: SimulatedHost) throws(Violation) {
-        let response: Response? = cluster.ask(Self.get(), of: host.index)
+        let response: KeyResponse? = cluster.ask(Self.get(), of: host.index)
         guard case .found(let object) = response,
             object.siblings.contains(where: { $0.content == .value(ByteBuffer(string: "local"), contentType: "") })
         else { throw Violation(.sitesReadTheirWrites, "a read of the site's write gets \(response as Any)") }
     }
 
-    private func expectSuccess(_ response: Response?, of what: String) throws(Violation) {
+    private func expectSuccess(_ response: KeyResponse?, of what: String) throws(Violation) {
         switch response {
         case .failed, nil: throw Violation(.sitesOutlastCuts, "\(what) of the script gets \(response as Any)")
         default: break

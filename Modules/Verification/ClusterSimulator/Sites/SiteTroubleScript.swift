@@ -119,9 +119,9 @@ struct SiteTroubleScript {
             }
             try write(ByteBuffer(string: "10"), for: key, at: owners[0])
             let command: AtomicCommand = AtomicCommand(AtomicOperation(.increment(1)), on: key)
-            let response: Response? = cluster.ask(.atomic(command), of: owners[2].index)
+            let response: KeyResponse? = cluster.ask(.atomic(command), of: owners[2].index)
             cluster.run(for: 2000)
-            guard case .written = response, values(of: key, at: owners[2]) == [ByteBuffer(string: "11")] else {
+            guard response?.dot != nil, values(of: key, at: owners[2]) == [ByteBuffer(string: "11")] else {
                 throw Violation(.sitesReadTheirWrites, "an increment of the site's own 10 gets \(response as Any)")
             }
         }
@@ -132,7 +132,7 @@ struct SiteTroubleScript {
         cluster.run(for: 15_000)
         let increment: KeyRequest = .atomic(AtomicCommand(AtomicOperation(.increment(1)), on: key))
         let numbers: [Int] = [other, owners[2], other, owners[2], other].map { cluster.submit(increment, to: $0.index) }
-        let areDone: [Bool] = numbers.map { if case .written = cluster.response(to: $0) { true } else { false } }
+        let areDone: [Bool] = numbers.map { cluster.response(to: $0)?.dot != nil }
         guard areDone == [true, false, true, false, true], values(of: key, at: other) == [ByteBuffer(string: "14")]
         else { throw Violation(.sitesReadTheirWrites, "of the increments of two sites, these are done: \(areDone)") }
     }
@@ -174,7 +174,7 @@ struct SiteTroubleScript {
     // MARK: - Steps
 
     private func write(_ value: ByteBuffer, for key: ByteBuffer, at host: SimulatedHost) throws(Violation) {
-        let response: Response? = cluster.ask(Self.put(value, for: key), of: host.index)
+        let response: KeyResponse? = cluster.ask(Self.put(value, for: key), of: host.index)
         guard case .written = response else {
             throw Violation(.sitesOutlastCuts, "a write of the script gets \(response as Any)")
         }

@@ -97,7 +97,7 @@ final class TableNodes {
         }
         if rows.isStoreFull { hasBeenFull = true }
         let time = CommonTime(wall + (generator.chance(1, in: 8) ? generator.below(clockError.own) : 0))
-        let interpreters = GroupInterpreters(databases: Self.databases, tables: limits) { _, _ throws(KeyFailure) in
+        let interpreters = GroupInterpreters(databases: Self.databases, tables: limits) { _, _ throws(RequestFailure) in
             throw .invalid("the simulator has no Lua")
         }
         return try interpreters.run(program, on: rows, of: GroupKind(name: group), at: time)

@@ -34,9 +34,9 @@ final class ClientSide: ClusterUnderTest {
     func options(for usual: RequestOptions) -> RequestOptions {
         guard world.options.sites?.home != nil else { return usual }
         var options: RequestOptions = usual
-        if usual.read == .quorum { options.readLevel = usual.primaryRead == nil ? nil : .local }
+        if usual.read == .quorum { options.read = usual.primaryRead == nil ? nil : .local }
         if usual.write == .quorum {
-            options.writeLevel = usual.primaryWrite == nil && usual.durableWrite == nil ? nil : .local
+            options.write = usual.primaryWrite == nil && usual.durableWrite == nil ? nil : .local
         }
         return options
     }

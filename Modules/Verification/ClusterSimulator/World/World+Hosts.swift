@@ -1,5 +1,6 @@
 import AntiEntropy
 import Causality
+import Coordinator
 import Gossip
 import GroupKinds
 import Histories
@@ -191,9 +192,10 @@ extension World {
         configuration.hintLimit = options.hintLimit
         configuration.limits.siblings = options.siblingLimit
         configuration.shard.isHedging = options.isHedging
-        configuration.shard.readsLocally = options.isLocalByDefault
-        configuration.shard.writesLocally = options.isLocalByDefault
-        configuration.control.listing.readsLocally = options.isLocalByDefault
+        if options.isLocalByDefault {
+            (configuration.shard.read, configuration.shard.write) = (.local, .local)
+            configuration.control.listing.read = .local
+        }
         if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)

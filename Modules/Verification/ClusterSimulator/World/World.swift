@@ -179,7 +179,7 @@ final class World {
         case .request(let request, let number):
             trace.note(11, at: host, now, request.key)
             trace.printer?("\(instant) host \(host.index) < \(request), of client \(number)")
-            node.serve(request, client: UInt64(number), at: instant, into: &effects)
+            node.receive(.request(request, client: UInt64(number)), at: instant, into: &effects)
         case .query(let query, let number):
             trace.note(17, at: host, now, query.prefix)
             trace.printer?("\(instant) host \(host.index) < \(query)")
@@ -360,11 +360,13 @@ final class World {
         }
     }
 
-    private static func recoded(_ response: Response) -> Response {
+    private static func recoded(_ response: KeyResponse) -> KeyResponse {
+        // Its decoder needs the operation. The node that has forwarded one has decoded it.
+        if case .returned = response { return response }
         var bytes = ByteBuffer()
         response.encode(into: &bytes, isExtended: true)
         do {
-            return try Response(decoding: &bytes)
+            return try KeyResponse(decoding: &bytes)
         } catch {
             preconditionFailure("an encoded response cannot be decoded: \(error)")
         }

@@ -36,7 +36,7 @@ enum ClusterEvent {
 /// An event of a client.
 enum ClientEvent {
     /// A client gets a response.
-    indirect case reply(operation: Int, Response)
+    indirect case reply(operation: Int, KeyResponse)
     /// The clients of a process that has ended notice that their connections are lost.
     case clientsLost(host: Int32, life: UInt32)
     /// A client stops waiting for a response.

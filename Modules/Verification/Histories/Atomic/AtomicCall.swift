@@ -27,26 +27,25 @@ package struct AtomicCall: Sendable {
     package let began: Int64
     /// When the response arrived, or the client gave up.
     package internal(set) var ended = Int64.max
-    var response: Response?
+    var response: KeyResponse?
 
     /// What is known of its effect. An operation whose condition was not met is done.
     package var outcome: Outcome {
         switch response {
         case nil: ended == .max ? .pending : .unknown
-        case .found, .absent, .written, .failed(.preconditionFailed): .done
+        case .found, .absent, .written, .returned, .failed(.preconditionFailed): .done
         case .failed(let failure): failure.outcome == .unknown ? .unknown : .notApplied
         }
     }
 
-    /// The value in the response: that of the latest sibling.
+    /// The value in the response: what an operation has returned, or the value of the latest sibling.
     var returned: ByteBuffer? {
-        let object: Object? =
-            switch response {
-            case .found(let object): object
-            case .written(_, let object): object
-            case nil, .absent, .failed: nil
-            }
-        return object?.siblings.max { ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot) }?.bytes
+        switch response {
+        case .returned(let bytes, _, _): bytes
+        case .found(let object), .written(_, let object?):
+            object.siblings.max { ($0.timestamp, $0.dot) < ($1.timestamp, $1.dot) }?.bytes
+        case nil, .written, .absent, .failed: nil
+        }
     }
 
     /// The call as an atomic operation with the same effect and response.
@@ -66,7 +65,7 @@ package struct AtomicCall: Sendable {
     var isAnsweredByRead: Bool {
         switch response {
         case .found, .absent: true
-        case nil, .written, .failed: false
+        case nil, .written, .returned, .failed: false
         }
     }
 
@@ -134,8 +133,10 @@ extension AtomicCall: CustomStringConvertible {
     private var result: String {
         switch response {
         case nil: "\(outcome)"
-        case .written(let dot, _): "written as \(dot)" + (returned == nil ? "" : ", returns \(Self.text(returned))")
+        case .written(let dot, _), .returned(_, _, let dot?):
+            "written as \(dot)" + (returned == nil ? "" : ", returns \(Self.text(returned))")
         case .found(let object): "finds \(Self.text(returned)) in \(object.siblings.map(\.dot))"
+        case .returned: "finds \(Self.text(returned))"
         case .absent: "finds nothing"
         case .failed(.preconditionFailed): "refused"
         case .failed(let failure): "\(outcome) (\(failure))"

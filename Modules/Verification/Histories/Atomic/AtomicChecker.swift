@@ -55,7 +55,7 @@ package struct AtomicChecker {
         var writers: [Dot: Int] = [:]
         var contents: [Dot: (bytes: ByteBuffer?, call: Int)] = [:]
         for (number, call) in key.calls.enumerated() where call.ended < end {
-            if case .written(let dot, _) = call.response, let other = writers.updateValue(number, forKey: dot) {
+            if let dot = call.response?.dot, let other = writers.updateValue(number, forKey: dot) {
                 return key.violation(.atomicDotsUnique, "two writes have the dot \(dot)", calls: [other, number])
             }
             for (dot, bytes) in call.shownWrites {
@@ -72,13 +72,13 @@ package struct AtomicChecker {
 extension AtomicCall {
     /// The dots whose values the response reveals, with `nil` for a tombstone.
     fileprivate var shownWrites: [(dot: Dot, bytes: ByteBuffer?)] {
-        switch (response, operation.change) {
+        switch (response, response?.dot, operation.change) {
         // A read shows an expired value as a tombstone with the same dot.
-        case (.found(let object), .none):
+        case (.found(let object), _, .none):
             object.siblings.filter { $0.bytes != nil && !$0.isShrunken }.map { ($0.dot, $0.bytes) }
-        case (.written(let dot, _), .set(let bytes, _, _)): [(dot, bytes)]
-        case (.written(let dot, _), .increment): [(dot, returned)]
-        case (.written(let dot, _), .delete): [(dot, nil)]
+        case (_, let dot?, .set(let bytes, _, _)): [(dot, bytes)]
+        case (_, let dot?, .increment): [(dot, returned)]
+        case (_, let dot?, .delete): [(dot, nil)]
         default: []
         }
     }

@@ -85,8 +85,8 @@ struct AtomicClient {
             reads[key] = (object.context, call.returned)
         case (.swap, .absent, .none) where call.kind != .sloppyRead:
             reads[key] = (CausalContext(), nil)
-        case (.lock, .written, .set(let token, _, _)): holders[key] = token
-        case (.lock, .found, _), (.lock, .absent, _): holders[key] = call.returned
+        case (.lock, _, .set(let token, _, _)) where call.response?.dot != nil: holders[key] = token
+        case (.lock, .found, _), (.lock, .absent, _), (.lock, .returned(_, _, nil), _): holders[key] = call.returned
         default: break
         }
     }

@@ -52,7 +52,7 @@ package struct AtomicKey: Sendable {
         // Only looked up, never iterated.
         var atomicDots: Set<Dot> = []
         for call in calls where model == .mixed && !call.isPlainWrite {
-            if case .written(let dot, _) = call.response { atomicDots.insert(dot) }
+            if let dot = call.response?.dot { atomicDots.insert(dot) }
         }
         return calls.map { call in
             let isStrict =

@@ -50,8 +50,8 @@ struct AtomicStep {
         let report: Report =
             switch call.ended < end ? call.response : nil {
             case .written where mayFindNothing && call.returned == nil: .found(nil)
-            case .written: .wrote(returning: call.returned)
-            case .found, .absent: .found(call.returned)
+            case .written, .returned(_, _, .some): .wrote(returning: call.returned)
+            case .found, .absent, .returned: .found(call.returned)
             case .failed(.preconditionFailed): .refused
             case nil, .failed: .unknown
             }

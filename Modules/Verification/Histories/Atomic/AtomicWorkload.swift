@@ -70,7 +70,7 @@ package struct AtomicWorkload {
     }
 
     /// Records a response, unless its client has given up.
-    package mutating func handle(_ response: Response, to request: Int, in cluster: some ClusterUnderTest) {
+    package mutating func handle(_ response: KeyResponse, to request: Int, in cluster: some ClusterUnderTest) {
         finish(request, with: response, in: cluster)
     }
 
@@ -130,7 +130,7 @@ package struct AtomicWorkload {
         waiting += 1
     }
 
-    private mutating func finish(_ request: Int, with response: Response?, in cluster: some ClusterUnderTest) {
+    private mutating func finish(_ request: Int, with response: KeyResponse?, in cluster: some ClusterUnderTest) {
         let (key, number) = requests[request]
         guard keys[key].calls[number].outcome == .pending else { return }
         keys[key].calls[number].ended = cluster.now
@@ -141,7 +141,7 @@ package struct AtomicWorkload {
         if call.isWeakWrite { replace(key) }
         guard clients.indices.contains(call.client) else { return }
         clients[call.client].learn(from: call, of: key, keys[key].model)
-        if case .written = response, keys[key].model == .lock || call.operation.change == .delete,
+        if response?.dot != nil, keys[key].model == .lock || call.operation.change == .delete,
             clients[call.client].generator.chance(1, in: 8)
         {
             keys[key].restsUntil = cluster.now + clients[call.client].generator.logUniform(Self.beat...40 * Self.beat)

@@ -14,7 +14,7 @@ package struct CutKey: Sendable {
 
     /// Adds a call. Without a response, its outcome is unknown.
     package mutating func record(
-        _ kind: AtomicCall.Kind, at node: Int, during time: ClosedRange<Int64>, response: Response?
+        _ kind: AtomicCall.Kind, at node: Int, during time: ClosedRange<Int64>, response: KeyResponse?
     ) {
         calls.append(
             AtomicCall(kind: kind, node: node, began: time.lowerBound, ended: time.upperBound, response: response))
@@ -22,9 +22,7 @@ package struct CutKey: Sendable {
 
     /// Checks a key whose writes during a cut have the same condition, which each of them makes false.
     package func checkConditions(during cut: Range<Int64>) -> Violation? {
-        let passed: [Int] = calls.indices.filter { number in
-            if case .written = calls[number].response { cut.contains(calls[number].began) } else { false }
-        }
+        let passed: [Int] = calls.indices.filter { calls[$0].response?.dot != nil && cut.contains(calls[$0].began) }
         return passed.count > 1 ? violation(.conditionsPassOnce, "\(passed.count) writes have passed") : nil
     }
 

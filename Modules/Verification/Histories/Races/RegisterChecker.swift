@@ -49,7 +49,7 @@ package struct RegisterChecker: Sendable {
             call.response = operation.shown.compactMap(value).first.map { .found(object(of: $0)) } ?? .absent
         case .write(let write) where key.writes[write].precondition == .present:
             call.kind = .atomic(AtomicOperation(.delete, returning: .result))
-            call.response = .written(dot: dot, object: object(of: ByteBuffer(string: "1")))
+            call.response = .returned(ByteBuffer(string: "1"), dot: dot)
         case .write(let write):
             call.kind = .plainWrite(value(of: write))
             call.response = .written(dot: dot, object: nil)

@@ -53,18 +53,18 @@ extension Workload {
 
     /// Handles a response to one of the requests of a Redis `DEL`. Returns the response to the whole delete, or `nil`
     /// if a further request follows.
-    mutating func continueDeletion(after response: Response, to number: Int, in cluster: some ClusterUnderTest)
-        -> Response?
+    mutating func continueDeletion(after response: KeyResponse, to number: Int, in cluster: some ClusterUnderTest)
+        -> KeyResponse?
     {
         let operation: Operation = history.operations[number]
         guard var deletion = clients[operation.client].deletion else { return response }
-        let step: CountedDelete.Step = deletion.receive(KeyResponse(response)) { 0 }
+        let step: CountedDelete.Step = deletion.receive(response) { 0 }
         clients[operation.client].deletion = deletion
         switch step {
         case .send(let request):
             cluster.submit(request, operation: number, to: operation.node)
             return nil
-        case .done(.failed(let failure)): return .failed(RequestFailure(failure))
+        case .done(.failed(let failure)): return .failed(failure)
         case .done: return response
         }
     }

@@ -1,6 +1,7 @@
 import Coordinator
 import Histories
 import StateMachines
+import WireFormat
 
 /// The clients of atomic operations in a run, and their checks. A ``RunJudge`` passes their events on.
 struct AtomicJudge {
@@ -88,11 +89,13 @@ struct AtomicJudge {
     }
 
     /// Ends a request of ``call(_:)`` with its response, or without one if its client gives up.
-    mutating func end(_ request: Int, with response: Response?, mayLackKeys: Bool) -> Violation? {
+    mutating func end(_ request: Int, with response: KeyResponse?, mayLackKeys: Bool) -> Violation? {
         let number = request - Self.firstRequest
         let (call, key) = workload.call(number)
         guard call.outcome == .pending else { return nil }
-        if let response {
+        if var response {
+            // A record has the response as the wire has it.
+            if case .atomic(let operation) = call.kind { response = response.answering(operation) }
             workload.handle(response, to: number, in: cluster)
         } else {
             workload.handle(.giveUp(operation: number), in: cluster)

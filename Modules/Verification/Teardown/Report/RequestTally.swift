@@ -57,8 +57,8 @@ extension RequestFailure {
         case .tooLarge: "the key or value is too large"
         case .tooManySiblings: "too many siblings"
         case .preconditionFailed: "the precondition is not met"
-        case .invalid: "the request is invalid"
-        case .storage: "the storage refuses it"
+        case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: "the request is invalid"
+        case .storage, .full: "the storage refuses it"
         }
     }
 }

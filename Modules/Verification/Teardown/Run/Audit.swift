@@ -33,12 +33,12 @@ struct Audit {
     }
 
     /// Notes the response to a read. Returns `false` if it must be repeated.
-    mutating func note(_ response: Response) -> Bool {
+    mutating func note(_ response: KeyResponse) -> Bool {
         isReading = false
         switch response {
         case .found(let object): findings[key] = .found(object)
         case .absent: findings[key] = .absent
-        case .written, .failed: return false
+        case .written, .returned, .failed: return false
         }
         next()
         return true

@@ -34,12 +34,12 @@ struct LiveCluster {
                 // Only an event of another run is misplaced.
                 for order in (try? judge.handle(event, at: now)) ?? [] {
                     switch order {
-                    case .submit(let request, let operation, let node):
-                        guard let client = clients[node], let recorded = Request(request) else { continue }
-                        let request: Request = description.options.sites?.localize(recorded) ?? recorded
+                    case .submit(let recorded, let operation, let node):
+                        guard let client = clients[node] else { continue }
+                        let request: KeyRequest = description.options.sites?.localize(recorded) ?? recorded
                         group.addTask {
                             // Without a response, the client gives up at its deadline.
-                            guard let response = await client.respond(to: request) else { return }
+                            guard let response = await client.send(request) else { return }
                             input.yield(.response(response, operation: operation))
                         }
                     case .timer(let timer, let nanoseconds):

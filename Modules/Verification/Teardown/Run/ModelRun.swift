@@ -23,7 +23,7 @@ package struct ModelRun {
     }
 
     private struct Client: SystemClient {
-        func respond(to request: Request) async -> Response? { .failed(.busy(retryAfterMilliseconds: 0)) }
+        func respond(to request: SystemRequest) async -> SystemResponse? { .failed(.busy(retryAfterMilliseconds: 0)) }
         func close() async {}
     }
 
@@ -42,12 +42,12 @@ package struct ModelRun {
     }
 
     /// Returns the response of a node, given the correct one, and its delay in nanoseconds; `nil` if there is none.
-    var respond: (_ response: Response, _ operation: Int, _ time: Int64) -> (Response, delay: Int64)? = {
+    var respond: (_ response: KeyResponse, _ operation: Int, _ time: Int64) -> (KeyResponse, delay: Int64)? = {
         response, _, _ in (response, 0)
     }
 
     /// Returns the response to a request for a key with atomic operations, at a time in nanoseconds.
-    var serveAtomically: (_ request: KeyRequest, _ time: Int64) -> Response = { _, _ in
+    var serveAtomically: (_ request: KeyRequest, _ time: Int64) -> KeyResponse = { _, _ in
         .failed(.busy(retryAfterMilliseconds: 0))
     }
 
@@ -134,7 +134,7 @@ package struct ModelRun {
 
     private mutating func delay() -> Int64 { generator.logUniform(100_000...30_000_000) }
 
-    private mutating func response(to request: KeyRequest, at node: Int) -> Response {
+    private mutating func response(to request: KeyRequest, at node: Int) -> KeyResponse {
         switch request {
         case .atomic:
             return .failed(.invalid("a key without atomic operations has got one"))

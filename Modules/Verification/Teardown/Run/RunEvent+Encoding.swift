@@ -7,7 +7,7 @@ import WireFormat
 //
 //     1   timer       client
 //     2   timer       operation to give up
-//     3   response    operation, Response+Encoding
+//     3   response    operation, KeyResponse+Encoding
 //     4   started     host, life
 //     5   ended       host
 //     6   fault       kind as text, number, 1 if it begins, text
@@ -75,7 +75,7 @@ extension RunEvent {
         case .response:
             let operation = try buffer.decodeNumber("operation")
             // Checks the end of the buffer itself.
-            self = .response(try Response(decoding: &buffer), operation: operation)
+            self = .response(try KeyResponse(decoding: &buffer), operation: operation)
             return
         case .started:
             let host = try buffer.decodeNumber("host")

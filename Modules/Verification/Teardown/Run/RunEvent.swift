@@ -7,7 +7,7 @@ enum RunEvent: Sendable {
     /// A timer of the workload has fired.
     case timer(WorkloadTimer)
     /// A node has answered a request.
-    case response(Response, operation: Int)
+    case response(KeyResponse, operation: Int)
     /// A node was started for the given time, and accepts requests.
     case started(host: Int, life: UInt32)
     /// The process of a node is being ended, so the node does not have to answer any more.

@@ -172,7 +172,7 @@ final class RunJudge {
         return nil
     }
 
-    private func check(_ response: Response, to number: Int) throws(MisplacedEvent) -> Violation? {
+    private func check(_ response: KeyResponse, to number: Int) throws(MisplacedEvent) -> Violation? {
         overdue.answered(number)
         guard number < AtomicJudge.firstRequest else { return try endAtomicCall(number, with: response) }
         guard workload.history.operations.indices.contains(number) else { throw MisplacedEvent() }
@@ -192,7 +192,7 @@ final class RunJudge {
     }
 
     /// Handles the response to a client of atomic operations, or the end of its wait.
-    private func endAtomicCall(_ number: Int, with response: Response?) throws(MisplacedEvent) -> Violation? {
+    private func endAtomicCall(_ number: Int, with response: KeyResponse?) throws(MisplacedEvent) -> Violation? {
         guard let (call, key) = atomic?.call(number) else { throw MisplacedEvent() }
         if response == nil, call.outcome == .pending {
             overdue.add(
@@ -204,12 +204,13 @@ final class RunJudge {
     }
 
     /// Checks that a failure is one that a correct request can meet.
-    private func checkReason(_ response: Response, of node: Int, for key: String, since begin: Int64) -> Violation? {
+    private func checkReason(_ response: KeyResponse, of node: Int, for key: String, since begin: Int64) -> Violation? {
         guard case .failed(let failure) = response else { return nil }
         switch failure {
         case .unavailable, .timeout, .busy, .tooManySiblings, .preconditionFailed: return nil
         case .storage where mayFailToStore(at: begin): return nil
-        case .storage, .unattainable, .tooLarge, .invalid:
+        case .storage, .unattainable, .tooLarge, .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured,
+            .full:
             return Violation(.failuresAreTyped, "\(name(node)) has refused a correct request: \(failure)", key: key)
         }
     }

@@ -8,12 +8,12 @@ struct SiteChecker {
     let layout: SiteLayout
 
     /// Checks the response to the operation with a number.
-    func check(_ response: Response, to number: Int, in history: History) -> Violation? {
+    func check(_ response: KeyResponse, to number: Int, in history: History) -> Violation? {
         let object: Object
         switch response {
         case .found(let found): object = found
         case .absent: object = Object()
-        case .written, .failed: return nil
+        case .written, .returned, .failed: return nil
         }
         let read: Operation = history.operations[number]
         let key: KeyHistory = history.keys[read.key]

@@ -47,7 +47,7 @@ package struct SiteLayout: Equatable, Sendable {
     }
 
     /// Returns the request to send for one that a client has recorded.
-    func localize(_ request: Request) -> Request {
+    func localize(_ request: KeyRequest) -> KeyRequest {
         switch request {
         case .get(var get):
             localize(&get.options)
@@ -55,6 +55,8 @@ package struct SiteLayout: Equatable, Sendable {
         case .put(var put):
             localize(&put.options)
             return .put(put)
+        case .atomic:
+            return request
         }
     }
 
@@ -62,7 +64,7 @@ package struct SiteLayout: Equatable, Sendable {
     private func localize(_ options: inout RequestOptions) {
         let isNamed: Bool =
             !options.sloppy || options.primaryRead != nil || options.primaryWrite != nil || options.durableWrite != nil
-        if options.read == .one { options.readLevel = isNamed ? .local : nil }
-        if options.write == .one { options.writeLevel = isNamed ? .local : nil }
+        if options.read == .one { options.read = isNamed ? .local : nil }
+        if options.write == .one { options.write = isNamed ? .local : nil }
     }
 }

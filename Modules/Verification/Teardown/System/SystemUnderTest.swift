@@ -1,4 +1,4 @@
-public import Coordinator
+import Coordinator
 
 /// A distributed system that Teardown starts, disturbs and judges.
 ///
@@ -81,7 +81,7 @@ public protocol SystemClient: Sendable {
     /// If the request was certainly not sent, return a failure with the outcome `notApplied`. If another node was asked
     /// and has not answered, return ``RequestFailure/timeout(required:available:missing:outcome:)`` with the outcome
     /// `unknown`.
-    func respond(to request: Request) async -> Response?
+    func respond(to request: SystemRequest) async -> SystemResponse?
 
     /// Closes the connection. Requests in flight have no response.
     func close() async

@@ -25,7 +25,7 @@ final class ToystoreHTTPWriter: Sendable {
     }
 
     /// Sends a write once. The response may come until `limit` after the connection was opened.
-    func respond(to put: PutRequest, within limit: Duration) async -> Response? {
+    func respond(to put: PutRequest, within limit: Duration) async -> SystemResponse? {
         var request: [HTTPClientRequestPart] = [.head(head(of: put)), .end(nil)]
         if case .value(let bytes, _) = put.content { request.insert(.body(.byteBuffer(bytes)), at: 1) }
         do {
@@ -106,7 +106,7 @@ final class ToystoreHTTPWriter: Sendable {
     private static func query(of put: PutRequest) -> String {
         let options = put.options
         var parameters = ["sloppy=\(options.sloppy)"]
-        if let level = options.writeLevel { parameters.append("w=\(level)") }
+        if let level = options.write { parameters.append("w=\(level)") }
         for (name, size) in [("pw", options.primaryWrite), ("dw", options.durableWrite)] {
             if let size { parameters.append("\(name)=\(size)") }
         }
@@ -134,7 +134,7 @@ final class ToystoreHTTPWriter: Sendable {
     }
 
     /// Translates a response. One that makes no sense becomes a failure that the checkers report.
-    static func response(_ head: HTTPResponseHead, _ body: ByteBuffer, to put: PutRequest) -> Response {
+    static func response(_ head: HTTPResponseHead, _ body: ByteBuffer, to put: PutRequest) -> SystemResponse {
         guard head.status == .noContent else {
             guard let problem = try? JSONDecoder().decode(ToystoreProblem.self, from: Data(body.readableBytesView))
             else {

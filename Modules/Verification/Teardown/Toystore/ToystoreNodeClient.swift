@@ -11,7 +11,7 @@ import WireFormat
 /// writes go over HTTP.
 ///
 /// It has one RPC connection, opened with the first request and again after it was lost.
-final class ToystoreNodeClient: SystemClient {
+final class ToystoreNodeClient: AtomicSystemClient {
     private let link: NodeLink
     private let writer: ToystoreHTTPWriter
     /// How many writes there were that could go over HTTP.
@@ -32,13 +32,36 @@ final class ToystoreNodeClient: SystemClient {
             on: MultiThreadedEventLoopGroup.singleton.next(), configuration: configuration)
     }
 
-    func respond(to request: Request) async -> Response? {
-        let timeout = request.options.timeout.map { Duration.nanoseconds($0) } ?? RequestOptions.standardTimeout
-        if case .put(let put) = request, ToystoreHTTPWriter.supports(put),
-            writeCount.add(1, ordering: .relaxed).oldValue % Self.writerRarity == 0
-        {
-            return await writer.respond(to: put, within: timeout + Self.grace)
+    func respond(to request: SystemRequest) async -> SystemResponse? {
+        let response: KeyResponse?
+        switch request {
+        case .put(let put)
+        where ToystoreHTTPWriter.supports(put)
+            && writeCount.add(1, ordering: .relaxed).oldValue % Self.writerRarity == 0:
+            return await writer.respond(to: put, within: Self.timeout(of: put.options) + Self.grace)
+        case .put(let put): response = await call(.put(put))
+        case .get(let get): response = await call(.get(get))
         }
+        return switch response {
+        case .found(let object): .found(object)
+        case .absent: .absent
+        case .written(let dot, let object): .written(dot: dot, object: object)
+        case .returned: .failed(.invalid("the response is that of an atomic operation"))
+        case .failed(let failure): .failed(failure)
+        case nil: nil
+        }
+    }
+
+    func perform(_ command: AtomicCommand) async -> KeyResponse? {
+        await call(.atomic(command))?.answering(command.operation)
+    }
+
+    private static func timeout(of options: RequestOptions) -> Duration {
+        options.timeout.map { .nanoseconds($0) } ?? RequestOptions.standardTimeout
+    }
+
+    private func call(_ request: KeyRequest) async -> KeyResponse? {
+        let timeout: Duration = Self.timeout(of: request.options)
         var payload = ByteBuffer()
         request.encode(into: &payload)
         do throws(RPCFailure) {
@@ -76,10 +99,10 @@ final class ToystoreNodeClient: SystemClient {
         }
     }
 
-    private func response(_ frame: Frame) -> Response {
+    private func response(_ frame: Frame) -> KeyResponse {
         var payload = frame.payload
         do throws(DecodingFailure) {
-            guard frame.flags.contains(.failure) else { return try Response(decoding: &payload) }
+            guard frame.flags.contains(.failure) else { return try KeyResponse(decoding: &payload) }
             return .failed(try RequestFailure(decoding: &payload))
         } catch {
             // The checkers report it, since no correct request is invalid.

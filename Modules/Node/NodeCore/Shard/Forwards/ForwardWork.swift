@@ -51,7 +51,7 @@ struct ForwardWork {
     var rounds = 0
     /// The reason for the last rejection: the node was overloaded, could not assign dots yet, or could not write to its
     /// disk.
-    var refusal: KeyFailure?
+    var refusal: RequestFailure?
     /// The nodes among ``tried`` that could not write to their disks.
     var disks: PositionSet = []
 
@@ -114,7 +114,7 @@ struct ForwardWork {
     }
 
     /// Notes that the current coordinator has rejected the write.
-    mutating func note(_ failure: KeyFailure) {
+    mutating func note(_ failure: RequestFailure) {
         refusal = failure
         if case .busy = failure { return }
         disks.insert(current)
@@ -172,7 +172,7 @@ struct ForwardWork {
         let left: Int64 = now.nanoseconds(to: put.deadline)
         let request: WriteRequest = put.request.forwarded(
             timeout: max(left - min(left / 10, 50_000_000), 1_000_000), origin: put.origin(in: context),
-            write: plan.isLocal ? .local : .size(put.size(context.configuration).clamped))
+            write: plan.isLocal ? .local : put.size(context.configuration).clamped)
         let call: CallID = CallID(.forwards, slot, position: current)
         context.emit(.send(.coordinate(request, view: plan.placement, lease: lease), to: node, call: call))
         return lease == nil ? put.deadline : context.fallbackTime(before: put.deadline)
@@ -180,10 +180,10 @@ struct ForwardWork {
 }
 
 extension WriteRequest {
-    fileprivate func forwarded(timeout: Int64, origin: NodeID?, write: QuorumLevel) -> WriteRequest {
+    fileprivate func forwarded(timeout: Int64, origin: NodeID?, write: QuorumSize) -> WriteRequest {
         switch self {
         case .plain(var request):
-            (request.options.timeout, request.options.writeLevel) = (timeout, write)
+            (request.options.timeout, request.options.write) = (timeout, write)
             return .plain(request)
         case .atomic(var command):
             (command.timeout, command.origin) = (timeout, origin)

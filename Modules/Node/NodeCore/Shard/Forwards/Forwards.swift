@@ -3,6 +3,7 @@ import Coordinator
 import PlantedBugs
 import Ring
 import StateMachines
+import WireFormat
 
 /// The writes of this node's clients that other nodes coordinate. ``ForwardWork`` shows their states and events.
 struct Forwards {
@@ -45,7 +46,7 @@ struct Forwards {
     }
 
     /// Looks for another coordinator, after this node has rejected a write without any effect.
-    mutating func begin(after own: Assignment, _ refusal: KeyFailure, _ context: inout ShardContext) {
+    mutating func begin(after own: Assignment, _ refusal: RequestFailure, _ context: inout ShardContext) {
         var work = ForwardWork(
             put: own.put, plan: own.plan, current: own.own, tried: own.rejectedBy.all, disks: own.rejectedBy.disks)
         work.note(refusal)
@@ -158,7 +159,7 @@ struct Forwards {
         }
     }
 
-    private mutating func rejected(_ slot: SlotID, with refusal: KeyFailure, _ context: inout ShardContext) {
+    private mutating func rejected(_ slot: SlotID, with refusal: RequestFailure, _ context: inout ShardContext) {
         works.change(slot) { $0.note(refusal) }
         tryNext(slot, &context)
     }
@@ -213,7 +214,7 @@ struct Forwards {
             return works.setAlarm(end, of: slot)
         }
         works.remove(slot)
-        let failure: KeyFailure = .unavailable(
+        let failure: RequestFailure = .unavailable(
             required: work.put.requiredCount(in: work.plan, context.configuration), available: 0,
             missing: work.missing, outcome: .unknown)
         context.fail(work.put, with: failure)
@@ -227,7 +228,7 @@ struct Forwards {
             switch work.state {
             case _ where work.put.deadline <= context.now:
                 works.remove(slot)
-                let failure: KeyFailure = .timeout(
+                let failure: RequestFailure = .timeout(
                     required: work.put.requiredCount(in: work.plan, context.configuration), available: 0,
                     missing: work.missing, outcome: work.delivery == nil || work.put.isRead ? .notApplied : .unknown)
                 context.fail(work.put, with: failure)

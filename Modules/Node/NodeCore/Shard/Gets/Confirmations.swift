@@ -23,7 +23,7 @@ struct Confirmations {
     mutating func begin(
         _ read: Read, token: Token, under plan: ReplicaPlan, _ gets: inout Gets, _ context: inout ShardContext
     ) -> Bool {
-        guard read.recipient.takesConfirmedCopy, context.configuration.readsByHash, context.view.hasExtensionFields,
+        guard read.recipient.takesConfirmedCopy, context.view.hasExtensionFields,
             let own = plan.ownPosition
         else { return false }
         let requirement: QuorumRequirement = context.configuration.requirement(of: read.request, in: plan.map)

@@ -81,7 +81,7 @@ struct GetWork {
             map: plan.map, requirement: requirement, isSloppy: request.options.sloppy,
             reach: configuration.isHedging ? .enough(first: plan.ownPosition) : .everyHolder)
         // A page never changes, and the reads of a head are strict.
-        if configuration.writesBackSloppyReads, !ClosedKeys.contains(request.key), !read.recipient.isFirstRead {
+        if !ClosedKeys.contains(request.key), !read.recipient.isFirstRead {
             coordination.writeBackIfHealthy()
         }
         if !read.recipient.isFirstRead {
@@ -162,7 +162,7 @@ struct GetWork {
         if case .unavailable = outcome, let wider = beyondSite { return context.refer(.read(wider)) }
         let response: KeyResponse = response(for: outcome)
         if case .absent = response, let local = backAtSite { return context.refer(.read(local)) }
-        var failure: KeyFailure? { if case .failed(let failure) = response { failure } else { nil } }
+        var failure: RequestFailure? { if case .failed(let failure) = response { failure } else { nil } }
         switch read.recipient {
         case .caller(let caller), .callerUnlessVoted(let caller, _):
             context.reply(response, toReader: caller)
@@ -279,8 +279,7 @@ extension WorkTable<GetWork> {
 
 extension ShardConfiguration {
     func requirement(of request: GetRequest, in map: ReplicaMap) -> QuorumRequirement {
-        let size: QuorumSize = request.options.readsLocally ? .quorum : request.options.read ?? read
-        return .read(size, primaries: request.options.primaryRead, map: map)
+        .read(request.options.read ?? read, primaries: request.options.primaryRead, map: map)
     }
 }
 

@@ -57,7 +57,7 @@ enum ReadRecipient {
     }
 
     /// Reports the failure of a read that could not begin.
-    func fail(with failure: KeyFailure, _ context: inout ShardContext) {
+    func fail(with failure: RequestFailure, _ context: inout ShardContext) {
         switch self {
         case .caller, .callerUnlessVoted: context.reply(.failed(failure), toReader: caller)
         case .repair: break

@@ -13,7 +13,7 @@ struct FirstRead {
         /// The number of holders that have answered, if only that their copies are damaged.
         var holders: Int
         /// Why the read has failed, if too few have answered.
-        var failure: KeyFailure?
+        var failure: RequestFailure?
     }
 
     /// R: as many holders as the write waits for, but no more than can be reached, unless that is a minority.

@@ -96,7 +96,7 @@ struct PutWork {
     }
 
     /// The failure of a write that has needed a majority, and was not applied.
-    var lackOfMajority: KeyFailure {
+    var lackOfMajority: RequestFailure {
         let required: Int = QuorumSize.quorum.resolved(owners: plan.map.owners.count)
         return .unavailable(
             required: required, available: min((plan.map.holders & plan.map.reachable).count, required - 1),
@@ -150,7 +150,7 @@ struct PutWork {
         return put.success(made)
     }
 
-    private func failure(for outcome: PutOutcome) -> KeyFailure {
+    private func failure(for outcome: PutOutcome) -> RequestFailure {
         switch outcome {
         case .written:
             .storage("the write has no dot", outcome: .unknown)

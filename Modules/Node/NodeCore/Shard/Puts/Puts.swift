@@ -170,7 +170,7 @@ struct Puts {
             doubt.noteMissedWrite(at: context.now)
         }
         works.remove(slot)
-        let failure = KeyFailure(refusal, of: put.key, retryAfter: context.configuration.retryAfterMilliseconds)
+        let failure = RequestFailure(refusal, of: put.key, retryAfter: context.configuration.retryAfterMilliseconds)
         switch refusal {
         case .tooLate where put.isFromPeer:
             context.emit(.answerPeer(.tooLate(context.time), to: put.caller))
@@ -185,8 +185,9 @@ struct Puts {
     /// Retries a write that failed because the local copy is damaged, now with what the other replicas have of the key.
     ///
     /// - Parameter failure: Why the read of the other replicas failed, if too few of them have answered.
-    mutating func retry(_ slot: SlotID, with recovered: Object?, _ failure: KeyFailure?, _ context: inout ShardContext)
-    {
+    mutating func retry(
+        _ slot: SlotID, with recovered: Object?, _ failure: RequestFailure?, _ context: inout ShardContext
+    ) {
         guard let work = works[slot], !work.coordination.hasReplied else { return }
         // The retry gets a new call ID, because the store may still report the commit of the first attempt's batch.
         works.remove(slot)
@@ -205,7 +206,7 @@ struct Puts {
         }
     }
 
-    mutating func abandon(_ slot: SlotID, with failure: KeyFailure, _ context: inout ShardContext) {
+    mutating func abandon(_ slot: SlotID, with failure: RequestFailure, _ context: inout ShardContext) {
         if let work = works.remove(slot) { context.fail(work.put, with: failure) }
     }
 

@@ -80,14 +80,14 @@ final class ReceivedPut: Sendable {
     func origin(in context: borrowing ShardContext) -> NodeID? {
         guard case .atomic(let command) = request, !isOfGroup else { return nil }
         if isFromPeer { return command.origin }
-        return context.configuration.readsLocally || context.configuration.writesLocally ? context.view.own : nil
+        return context.configuration.read == .local || context.configuration.write == .local ? context.view.own : nil
     }
 
     /// Returns why no coordinator could accept the write, if there is a reason.
-    func refusal(under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> KeyFailure? {
+    func refusal(under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> RequestFailure? {
         let (view, owners): (ClusterView, Int) = (plan.view, plan.map.owners.count)
         if owners > 0, let flaw = options.flawOfWrite(owners: owners, isDurable: configuration.isDurable) {
-            return KeyFailure(flaw)
+            return flaw
         }
         if options.writesLocally, let refusal = view.refusalOfLocalQuorums { return .invalid(refusal) }
         if let operation = request.operation, let failure = view.refusal(of: operation) { return failure }
@@ -99,7 +99,7 @@ final class ReceivedPut: Sendable {
 
     /// Returns W, among the members that count.
     func size(_ configuration: ShardConfiguration) -> QuorumSize {
-        options.writesLocally ? .quorum : options.write ?? configuration.write
+        (options.write ?? configuration.write).withoutZone
     }
 
     func requirement(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> QuorumRequirement {
@@ -112,7 +112,7 @@ final class ReceivedPut: Sendable {
     }
 
     /// Returns the failure of a write for which no coordinator is left.
-    func lackOfOwners(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> KeyFailure {
+    func lackOfOwners(in plan: ReplicaPlan, _ configuration: ShardConfiguration) -> RequestFailure {
         .unavailable(
             required: requiredCount(in: plan, configuration), available: 0, missing: plan.members(at: plan.map.owners),
             outcome: .notApplied)
@@ -158,7 +158,7 @@ struct Rejections {
     var disks: PositionSet = []
 }
 
-extension KeyFailure {
+extension RequestFailure {
     /// Creates the failure of a write that the local store has rejected.
     init(_ refusal: StoreRefusal, of key: ByteBuffer, retryAfter: Int) {
         self =

@@ -7,10 +7,10 @@ import StateMachines
 /// if the keys had never existed. Groups are restored through requests for their keys, so they mind a loss themselves.
 extension ClusterView {
     /// Returns the failure of every request for a key, or `nil` unless the key is in a lost partition.
-    func loss(of key: ByteBuffer) -> KeyFailure? {
+    func loss(of key: ByteBuffer) -> RequestFailure? {
         guard let lost = ring.lostPartitions, !ClosedKeys.contains(key) else { return nil }
         let partition: PartitionID = ring.partition(of: ring.tokenSpace.token(of: key))
-        return lost.contains(partition) ? KeyFailure(.loss(of: partition)) : nil
+        return lost.contains(partition) ? .loss(of: partition) : nil
     }
 
     /// Returns the first lost one of some partitions that can have keys with a prefix.

@@ -95,7 +95,7 @@ public final class ClusterView: Sendable {
     }
 
     /// Returns why an atomic operation cannot begin, or `nil` if it can.
-    func refusal(of operation: AtomicOperation) -> KeyFailure? {
+    func refusal(of operation: AtomicOperation) -> RequestFailure? {
         guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
         let needed: Capabilities = operation.isProgram ? [.atomicOperations, .programs] : .atomicOperations
         return needed.refusal(by: ring.members).map { .unsupported(.atomicOperations, $0) }

@@ -1,17 +1,33 @@
 import Causality
 import StateMachines
 
-/// A client's request for one key, as the gate and the shards see it. Unlike ``Request``, it can get further cases.
+/// A request for one key, which a client can send to any node.
 package enum KeyRequest: Equatable, Sendable {
     case get(GetRequest)
     indirect case put(PutRequest)
     case atomic(AtomicCommand)
+
+    package init(writing request: WriteRequest) {
+        switch request {
+        case .plain(let put): self = .put(put)
+        case .atomic(let command): self = .atomic(command)
+        }
+    }
 
     package var key: ByteBuffer {
         switch self {
         case .get(let request): request.key
         case .put(let request): request.key
         case .atomic(let command): command.key
+        }
+    }
+
+    /// The options, with those of a strict write for an atomic operation.
+    package var options: RequestOptions {
+        switch self {
+        case .get(let request): request.options
+        case .put(let request): request.options
+        case .atomic(let command): command.options
         }
     }
 
@@ -47,9 +63,11 @@ package enum KeyRequest: Equatable, Sendable {
         }
     }
 
-    /// Returns the request with a time to live replaced by a fixed expiry, at a time that may be wrong. A value lives
-    /// at least as long as it should. A node that has read too few clocks leaves the time to live to the
-    /// coordinator, and gives a strict read no time.
+    /// Returns the request with a time to live replaced by a fixed expiry, so that it does not depend on which node
+    /// coordinates the write. A strict read keeps the time, by which it judges whether an atomic write has expired.
+    ///
+    /// The time may be wrong, so a value lives at least as long as it should. A node that has read too few clocks
+    /// leaves the time to live to the coordinator, and gives a strict read no time.
     package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> KeyRequest {
         if case .get(var get) = self, get.followsRegisters {
             let time: CommonTime = time()
@@ -113,4 +131,10 @@ package enum WriteRequest: Equatable, Sendable {
     package var dependsOnValue: Bool {
         if case .plain(let request) = self { request.precondition != .none } else { true }
     }
+}
+
+/// Limits for the requests of clients. Repair and handoff of existing data are exempt.
+public enum RequestLimits {
+    /// The maximum length of a key in bytes; the minimum is 1.
+    public static let keyBytes = 4096
 }

@@ -52,25 +52,6 @@ extension KeyRequest {
     }
 }
 
-extension Request {
-    /// Writes the request, without allocations other than the buffer's.
-    public func encode(into buffer: inout ByteBuffer) {
-        KeyRequest(self).encode(into: &buffer)
-    }
-
-    /// Decodes a request that fills the buffer. Key and values are slices of it, so copy what you keep.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var trace: TraceCarrier?
-        try self.init(decoding: &buffer, trace: &trace)
-    }
-
-    /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
-    public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        guard let request = Request(try KeyRequest(decoding: &buffer, trace: &trace)) else { throw .invalid("request") }
-        self = request
-    }
-}
-
 extension GetRequest {
     /// Writes options and key.
     public func encode(into buffer: inout ByteBuffer) {

@@ -1,19 +1,8 @@
-public import Causality
 import StateMachines
 
-/// The response to a ``Request``: exactly one, by its deadline.
-public enum Response: Equatable, Sendable {
-    /// The merged object of a read. It may contain only tombstones or expired values.
-    case found(Object)
-    /// R holders have no copy of the key, so it does not exist.
-    case absent
-    /// The write was acknowledged, with this dot and, if requested, the object as its coordinator has it.
-    case written(dot: Dot, object: Object?)
-    /// The request failed.
-    case failed(RequestFailure)
-}
-
 /// The reason why a request failed, and what is known about its effect.
+///
+/// Later releases can add cases, so give a `switch` over it a `default`.
 public enum RequestFailure: Error, Hashable, Sendable {
     /// Whether a failed write may have been applied.
     public enum Outcome: UInt8, Hashable, Sendable {
@@ -21,6 +10,14 @@ public enum RequestFailure: Error, Hashable, Sendable {
         case notApplied
         /// The write may have been applied, or may still be.
         case unknown
+    }
+
+    /// What a member of an earlier release can lack.
+    public enum Feature: Hashable, Sendable, CaseIterable {
+        /// Conditions, increments and programs that are atomic.
+        case atomicOperations
+        /// Listings in the order of the keys, and feeds of changes.
+        case keyQueries
     }
 
     /// Too few replicas can be reached: how many are needed, how many are available, and which are missing. If the
@@ -36,19 +33,39 @@ public enum RequestFailure: Error, Hashable, Sendable {
     case tooLarge(limit: Int)
     /// The write would leave more siblings than this limit: read, merge, and write with the context of the read.
     case tooManySiblings(limit: Int)
-    /// The precondition is not met at the coordinating owner.
+    /// The condition is not met, or an atomic operation has found nothing to change.
     case preconditionFailed
     /// The request has an invalid value.
     case invalid(String)
     /// The node's storage rejected the request: it is read-only, or its disk has failed.
     case storage(String, outcome: Outcome)
+    /// The caller's token does not allow the request, or is not valid any more, for this reason.
+    case denied(String)
+    /// The cluster does not have a feature until all members are upgraded. The reason names those that lack it.
+    case unsupported(Feature, String)
+    /// An atomic operation would set an expiry while the members' clocks disagree.
+    case timeIsDisputed
+    /// An atomic operation needs the bytes of a value, but the key has a collection of the Redis port.
+    case valueIsStructured
+    /// A full disk or the memory limit has stopped a write of an atomic database or a table. For plain keys, that is
+    /// ``storage(_:outcome:)``.
+    case full(String, outcome: Outcome)
 
     /// What is known about the write's effect.
     public var outcome: Outcome {
         switch self {
-        case .unavailable(_, _, _, let outcome), .timeout(_, _, _, let outcome), .storage(_, let outcome): outcome
-        case .unattainable, .busy, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid: .notApplied
+        case .unavailable(_, _, _, let outcome), .timeout(_, _, _, let outcome), .storage(_, let outcome),
+            .full(_, let outcome):
+            outcome
+        case .unattainable, .busy, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied, .unsupported,
+            .timeIsDisputed, .valueIsStructured:
+            .notApplied
         }
+    }
+
+    /// Whether the case is ``denied(_:)``.
+    public var isDenied: Bool {
+        if case .denied = self { true } else { false }
     }
 }
 
@@ -82,8 +99,20 @@ extension RequestFailure: CustomStringConvertible {
             "the precondition failed: the key has changed, already exists, or does not exist"
         case .invalid(let what):
             what
-        case .storage(let what, let outcome):
+        case .storage(let what, let outcome), .full(let what, let outcome):
             "storage: \(what)" + Self.sentence(outcome)
+        // These texts also travel on the wire, and clients of release 0.8 recognize the failures by them.
+        case .denied(let reason):
+            "denied: " + reason
+        case .unsupported(.atomicOperations, let reason):
+            "atomic operations: " + reason
+        case .unsupported(.keyQueries, let reason):
+            "ordered listings and feeds: " + reason
+        case .timeIsDisputed:
+            "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the "
+                + "wrong clock, or start the members that are down (toystore status names them)"
+        case .valueIsStructured:
+            "the value is a collection of the Redis port"
         }
     }
 

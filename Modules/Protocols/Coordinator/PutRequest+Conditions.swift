@@ -3,7 +3,6 @@ import PlantedBugs
 
 /// Why a write cannot be atomic, although it has a condition or has asked for that.
 package enum AtomicObstacle: Error, Equatable {
-    case noAtomicOperations
     /// The parameter names more than this majority of the owners.
     case quorum(QuorumParameter, majority: Int, owners: Int)
     /// An atomic write would replace values beyond the write's context.
@@ -17,10 +16,9 @@ extension PutRequest {
     ///
     /// - Parameters:
     ///   - wanted: Whether the write has to be atomic, or plain; `nil` if the client has not said so.
-    ///   - owners: The number of the key's owners; `nil` for a service without atomic operations.
-    package func isAtomic(wanted: Bool?, owners: Int?) throws(AtomicObstacle) -> Bool {
+    ///   - owners: The number of the key's owners.
+    package func isAtomic(wanted: Bool?, owners: Int) throws(AtomicObstacle) -> Bool {
         guard wanted ?? (precondition != .none && !PlantedBug.conditionIsPlain.isPlanted) else { return false }
-        guard let owners else { throw .noAtomicOperations }
         let majority: Int = QuorumSize.quorum.resolved(owners: owners)
         if let quorum = options.writeQuorums.first(where: { $0.size.resolved(owners: owners) > majority }) {
             throw .quorum(quorum.parameter, majority: majority, owners: owners)
@@ -46,9 +44,9 @@ extension AtomicOperation.Condition {
 }
 
 extension RequestOptions {
-    /// The quorums of a write that the request names.
+    /// The quorums of a write that the request names, except a local W, which an atomic write meets with its majority.
     package var writeQuorums: [(parameter: QuorumParameter, size: QuorumSize)] {
-        [(QuorumParameter.w, write), (.pw, primaryWrite), (.dw, durableWrite)]
+        [(QuorumParameter.w, writesLocally ? nil : write), (.pw, primaryWrite), (.dw, durableWrite)]
             .compactMap { parameter, size in size.map { (parameter, $0) } }
     }
 }

@@ -1,7 +1,7 @@
 import Causality
-public import Coordinator
+import Coordinator
 import Ring
-public import StateMachines
+import StateMachines
 
 // A tag of one byte, then its fields. A view has 24 bytes: measure, digest, fingerprint. A key has a length prefix.
 //
@@ -160,24 +160,6 @@ extension PeerRequest {
     }
 }
 
-extension ReplicaRequest {
-    /// Writes the request, without allocations other than the buffer's.
-    public func encode(into buffer: inout ByteBuffer) {
-        PeerRequest(self).encode(into: &buffer)
-    }
-
-    /// Decodes a request that fills the buffer. Key and values are slices of it, so copy what you keep.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var trace: TraceCarrier?
-        try self.init(decoding: &buffer, trace: &trace)
-    }
-
-    /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
-    public init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
-        self.init(try PeerRequest(decoding: &buffer, trace: &trace))
-    }
-}
-
 extension WriteLease {
     /// The size of a lease in bytes.
     static let byteCount = NodeTime.byteCount + 8
@@ -203,7 +185,7 @@ extension PlacementView {
     static let byteCount = 24
 
     /// Writes 24 bytes: the epoch's measure and digest, the fingerprint.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         buffer.writeFields(byteLimit: Self.byteCount) { encode(into: &$0) }
     }
 
@@ -214,7 +196,7 @@ extension PlacementView {
     }
 
     /// Decodes what ``encode(into:)`` wrote.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             try PlacementView(decoding: &reader)
         }

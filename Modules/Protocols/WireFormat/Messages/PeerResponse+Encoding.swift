@@ -1,7 +1,7 @@
 import Causality
-public import Coordinator
+import Coordinator
 import Ring
-public import StateMachines
+import StateMachines
 
 // A tag of one byte, then its fields.
 //
@@ -9,23 +9,38 @@ public import StateMachines
 //     2   no copy
 //     3   stored, on disk
 //     4   stored, in memory
-//     5   coordinated          Response+Encoding
+//     5   coordinated          KeyResponse+Encoding
 //     6   wrong epoch          16 bytes: measure, digest
 //     7   busy
 //     8   failed
-//     9   coordinated          the node's boot ID and time, 8 bytes each; Response+Encoding
+//     9   coordinated          the node's boot ID and time, 8 bytes each; KeyResponse+Encoding
 //    10   too late             the node's boot ID and time
 //    11   time                 the node's boot ID and time
-//    12   the same copy        only to a read with a hash (KeyResponse+Encoding)
+//    12   the same copy        only to a read with a hash
 //
 // Releases before 0.2 do not read 9 to 11.
 //
-// Extension fields: with 8, that the copy is damaged or that there is no room; with 5 and 9, those of the response.
+// Three tags have a second meaning, which the question tells: 5 to a read is a copy that does not vote, 10 without a
+// question is a farewell, and 1 to a write is how release 0.8 says that the write has not seen all of the copy.
+//
+// Extension fields: with 7, that the write is stored but has not seen all of the copy; with 8, that the copy is damaged
+// or that there is no room; with 5 and 9, those of the response.
 
-extension ReplicaResponse {
+extension PeerResponse {
+    /// What a response answers.
+    package enum Question: Sendable {
+        /// A read, or the write-back of its result.
+        case read
+        case write
+        case forward
+        /// None: the response is the last one of a node that stops.
+        case none
+    }
+
     private enum Tag: UInt8 {
         case copy = 1
         case noCopy, storedDurably, stored, coordinated, differentView, busy, failed, coordinatedAt, tooLate, time
+        case same
 
         func encode(into buffer: inout ByteBuffer) {
             buffer.writeFields(byteLimit: 1) { $0.writeInteger(rawValue) }
@@ -41,7 +56,7 @@ extension ReplicaResponse {
 
     /// Writes the response, without allocations other than the buffer's. Extension fields are only written if the
     /// receiver reads them.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
         switch self {
         case .copy(let object?):
             buffer.writeFields(byteLimit: 1 + object.encodedByteLimit) { writer in
@@ -50,6 +65,14 @@ extension ReplicaResponse {
             }
         case .copy(nil):
             Tag.noCopy.encode(into: &buffer)
+        case .nonVotingCopy(let object):
+            Tag.coordinated.encode(into: &buffer)
+            (object.map(KeyResponse.found) ?? .absent).encode(into: &buffer, isExtended: isExtended)
+        case .same:
+            Tag.same.encode(into: &buffer)
+        case .storedButUnseen:
+            Tag.busy.encode(into: &buffer)
+            if isExtended { buffer.writeExtension(.unseen) { _ in } }
         case .stored(let durable):
             (durable ? Tag.storedDurably : Tag.stored).encode(into: &buffer)
         case .coordinated(let response, let time?) where isExtended:
@@ -58,7 +81,7 @@ extension ReplicaResponse {
         case .coordinated(let response, _):
             Tag.coordinated.encode(into: &buffer)
             response.encode(into: &buffer, isExtended: isExtended)
-        case .tooLate(let time):
+        case .tooLate(let time), .farewell(let time):
             Tag.tooLate.encode(time, into: &buffer)
         case .time(let time):
             Tag.time.encode(time, into: &buffer)
@@ -72,31 +95,35 @@ extension ReplicaResponse {
         case .damaged:
             Tag.failed.encode(into: &buffer)
             if isExtended { buffer.writeExtension(.damagedCopy) { _ in } }
+        case .lacksRoom:
+            Tag.failed.encode(into: &buffer)
+            if isExtended { buffer.writeExtension(.lacksRoom) { _ in } }
         }
     }
 
     /// Decodes a response that fills the buffer. Values are slices of it, so copy what you keep.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        var (code, isUnseen): (KeyFailure.Code?, Bool) = (nil, false)
-        try self.init(decoding: &buffer, code: &code, isUnseen: &isUnseen)
-    }
-
-    init(decoding buffer: inout ByteBuffer, code: inout KeyFailure.Code?, isUnseen: inout Bool)
-        throws(DecodingFailure)
-    {
+    package init(decoding buffer: inout ByteBuffer, to question: Question) throws(DecodingFailure) {
         guard let tag = Tag(rawValue: try buffer.decodeInteger("replica response")) else {
             throw .invalid("replica response")
         }
         switch tag {
-        case .copy: self = .copy(try Object(decoding: &buffer))
+        case .copy:
+            let object: Object = try Object(decoding: &buffer)
+            self = question == .write ? .storedButUnseen : .copy(object)
         case .noCopy: self = .copy(nil)
         case .storedDurably: self = .stored(durable: true)
         case .stored: self = .stored(durable: false)
-        case .coordinated: self = .coordinated(try Response(decoding: &buffer, code: &code), at: nil)
-        case .coordinatedAt:
-            let time = try Self.time(decoding: &buffer)
-            self = .coordinated(try Response(decoding: &buffer, code: &code), at: time)
-        case .tooLate: self = .tooLate(try Self.time(decoding: &buffer))
+        case .same: self = .same
+        case .coordinated, .coordinatedAt:
+            let time: NodeTime? = tag == .coordinatedAt ? try Self.time(decoding: &buffer) : nil
+            switch try KeyResponse(decoding: &buffer) {
+            case .found(let object) where question == .read: self = .nonVotingCopy(object)
+            case .absent where question == .read: self = .nonVotingCopy(nil)
+            case let response: self = .coordinated(response, at: time)
+            }
+        case .tooLate:
+            let time: NodeTime = try Self.time(decoding: &buffer)
+            self = question == .none ? .farewell(time) : .tooLate(time)
         case .time: self = .time(try Self.time(decoding: &buffer))
         case .differentView: self = .differentView(try RingEpoch(decoding: &buffer))
         case .busy: self = .busy
@@ -105,8 +132,8 @@ extension ReplicaResponse {
         guard buffer.readableBytes > 0 else { return }
         try buffer.decodeExtensions("replica response") { (tag, _) throws(DecodingFailure) in
             if tag == .damagedCopy, self == .failed { self = .damaged }
-            if tag == .lacksRoom, self == .failed { code = .full }
-            if tag == .unseen, self == .busy { isUnseen = true }
+            if tag == .lacksRoom, self == .failed { self = .lacksRoom }
+            if tag == .unseen, self == .busy { self = .storedButUnseen }
         }
     }
 
