@@ -175,11 +175,11 @@ extension DaemonConfiguration: Configurable {
         package static let title = "Requests"
         package static let settings: [Setting<DaemonConfiguration>] = [
             Setting(
-                "read", \.server.readLevel, .level,
+                "read", \.server.read, .quorum,
                 "R: how many replicas answer a read, unless the request sets it; local is a majority of those in "
                     + "this node's zone."),
             Setting(
-                "write", \.server.writeLevel, .level,
+                "write", \.server.write, .quorum,
                 "W: how many replicas store a write before it is acknowledged, unless the request sets it."),
             Setting(
                 "hedging", \.server.isHedging, .onOrOff,
@@ -287,12 +287,6 @@ extension DaemonConfiguration: Configurable {
             Setting(
                 "tls-min-version", \.server.oldestTLSVersion, .choice,
                 "The oldest version of TLS for clients of HTTP and Redis. The base port always needs 1.3."),
-            Setting(
-                unavailable: "gossip-key", because: "gossip is sealed with the secret of --secret-file",
-                "The keys that encrypt gossip."),
-            Setting(
-                unavailable: "auth", because: "clients log in with tokens, once the nodes have a --secret-file",
-                "The credentials of the clients that may connect."),
         ]
     }
 }

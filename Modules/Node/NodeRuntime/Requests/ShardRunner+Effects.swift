@@ -23,7 +23,7 @@ extension ShardRunner {
             guard !pendingEvents.isEmpty else { return }
             pendingEvents.drain { event in
                 activeTracing?.note(event)
-                machine.handle(event, at: now, into: &effects)
+                machine.receive(event, at: now, into: &effects)
             }
         }
     }
@@ -43,8 +43,8 @@ extension ShardRunner {
             operations.append(StoreQueue.Operation(call: call, operation: operation))
         case .exchangeNeeded(let node):
             control(.exchangeNeeded(with: node))
-        case .paceTransfers(let latencies):
-            control(.measured(latencies))
+        case .paceTransfers:
+            control(.requestsServed)
         case .transferNeeded(let cause):
             transferCauses.append(cause)
         case .followUp:
