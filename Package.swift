@@ -357,12 +357,7 @@ let package = Package(
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
         module(
             "RPC", in: "Interfaces",
-            [
-                "CPlatformCalls", "StateMachines", "RPCFraming", "ConnectionAdmission", nioCore, nioPosix, logging,
-                // Never compiled. A program may rename the modules that this one needed in release 0.7, and SwiftPM
-                // applies an alias only to a product's dependencies.
-                .target(name: "WireFormat", condition: .when(platforms: [.wasi])),
-            ]),
+            ["CPlatformCalls", "StateMachines", "RPCFraming", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests(
             "RPC",
             ["StateMachines", "WireFormat", "ConnectionAdmission", "PortFixture", nioCore, nioPosix, nioEmbedded]),

@@ -179,17 +179,16 @@ struct LoadCommand: AsyncParsableCommand {
 
     /// Returns the routing table, or `nil` if no target sends one. The load reports targets that do not answer.
     ///
-    /// Throws if the load needs a table, or local quorums that a member lacks. It would only count its refusals.
+    /// Throws if the load needs a table, and gets none.
     private func survey(for plan: LoadPlan, as login: ClientLogin?) async throws -> RoutingTable? {
         var configuration: ClientConfiguration = ClientConfiguration()
         if let login { (configuration.tls, configuration.credential) = (login.tls, login.token) }
         let client: ToystoreClient = try ToystoreClient(nodes: plan.targets, configuration: configuration)
         var (table, refusal): (RoutingTable?, String?) = (nil, nil)
         do throws(ClientFailure) {
-            if plan.options.namesLocalQuorum { refusal = try await client.refusalOfLocalQuorums() }
             if load.route || plan.mix.reads { table = try await client.routingTable() }
         } catch {
-            if load.route { refusal = refusal ?? "--route needs the routing table: \(error)" }
+            if load.route { refusal = "--route needs the routing table: \(error)" }
         }
         await client.close()
         if let refusal { throw LoadReport.Flaw(description: refusal) }

@@ -87,10 +87,7 @@ struct ExplanationReport {
                 case .damaged: ["has a damaged or lost copy"]
                 case .unknown where replica.isDown == true: ["is down, or cannot be reached"]
                 case .unknown:
-                    [
-                        "has not answered: it is down, slow, checking its store, unable to read its disk, "
-                            + "or runs a release before 0.3"
-                    ]
+                    ["has not answered: it is down, slow, checking its store, or unable to read its disk"]
                 }
             return (state + replica.hintsFor.map { "has a hint for \($0)" }).map { "\(replica.name) \($0)" }
         }

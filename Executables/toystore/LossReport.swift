@@ -54,7 +54,7 @@ struct LossReport: Encodable {
             return
         }
         if mode != .survey { try await loss.accept(.acceptRecords, through: links) }
-        let recovery = try TableRecovery(links, on: console)
+        let recovery = TableRecovery(links, on: console)
         var found: [TableRecovery.Gap] = []
         var damaged: [Int] = []
         var emptied: [Int] = []
@@ -67,7 +67,7 @@ struct LossReport: Encodable {
                 if let state { states.append(state) }
                 if state?.installed != true { damaged.append(number) }
             }
-            found = try await recovery.run(mode, withLogs: links.supportsStreams)
+            found = try await recovery.run(mode, withLogs: true)
             // A shard that was only behind shows no gap, so no index can be trusted, even if nothing is found. But
             // damaged plain keys are reason enough for the command, and say nothing about the shards.
             let isOfKeysOnly: Bool = keys.hasOnlyDamagedKeys && found.isEmpty && damaged.isEmpty && states.isEmpty

@@ -42,7 +42,7 @@ struct ReapReport {
         let reasons = status.reapBlockedBy.map { name in
             guard !status.unreported.contains(name), let member = status.members.first(where: { $0.name == name })
             else {
-                return "\(name) (down, or a release before 0.3: start, upgrade or remove it)"
+                return "\(name) (down: start or remove it)"
             }
             if member.reaping.revalidating { return "\(name) (checking its store)" }
             if member.damagedRecords > 0 { return "\(name) (damaged records: see its log)" }

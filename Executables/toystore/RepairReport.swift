@@ -62,7 +62,7 @@ struct RepairReport {
 
     private var silence: String? {
         guard !status.unreported.isEmpty else { return nil }
-        return "no report from \(status.unreported.joined(separator: ", ")) (down, or a release before 0.3)"
+        return "no report from \(status.unreported.joined(separator: ", ")) (down)"
     }
 
     private static func count(_ number: Int) -> String { Quantity.count(UInt64(clamping: number)) }

@@ -42,12 +42,11 @@ private final class Starter {
         return try store.reader.read(token: store.tokenSpace.token(of: key).value, key: key)?.promise.round
     }
 
-    func show(down: [Int] = [], old: [Int] = [], holders: [Int] = [0, 1, 2]) {
+    func show(down: [Int] = [], holders: [Int] = [0, 1, 2]) {
         let ids = owners.ids
-        var view = TransferView(
+        let view = TransferView(
             own: ids[0], epoch: .zero, partitionCount: machine.doubted.capacity, members: ids,
             isReachable: { !down.contains(Int($0.low)) }, replicas: { _ in (ids, holders.map { ids[$0] }) })
-        view.membersWithoutRepair = old.map { ids[$0] }
         carryOut { machine.receive(.viewChanged(view), at: now, into: &$0) }
     }
 
@@ -285,10 +284,9 @@ private final class Starter {
         #expect(try node.isCaughtUp && node.promised() == 3)
     }
 
-    @Test func `nothing is asked beside an earlier release, or for partitions that this node does not hold`() throws {
+    @Test func `nothing is asked for partitions that this node does not hold`() throws {
         let node = try Starter()
-        node.show(old: [1])
-        #expect(node.sent.isEmpty && !node.isCaughtUp)
+        #expect(!node.isCaughtUp)
         node.show(holders: [1, 2])
         #expect(node.sent.isEmpty && node.isCaughtUp)
     }

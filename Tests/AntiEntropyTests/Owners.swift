@@ -65,12 +65,11 @@ final class Owners {
     }
 
     /// Tells the machine of a view.
-    func show(down: [Int] = [], joining: [Int] = [], old: [Int] = []) {
-        var view = TransferView(
+    func show(down: [Int] = [], joining: [Int] = []) {
+        let view = TransferView(
             own: ids[0], epoch: Membership().epoch, partitionCount: ring.partitions, members: ids,
             isReachable: { !down.contains(Int($0.low)) },
             replicas: { _ in (ids, ids.filter { !joining.contains(Int($0.low)) }) })
-        view.membersWithoutRepair = old.map { ids[$0] }
         receive(.viewChanged(view))
     }
 

@@ -28,13 +28,13 @@ import Testing
         #expect(owners.sent.map(\.to) == [1, 2, 3, 4])
     }
 
-    @Test func `peers that are down, joining or of an earlier release are not asked, and hints go first`() throws {
-        let owners = try Owners(4)
-        owners.show(down: [1], joining: [2], old: [3])
+    @Test func `peers that are down or joining are not asked, and hints go first`() throws {
+        let owners = try Owners(3)
+        owners.show(down: [1], joining: [2])
         owners.compare()
         owners.run(for: .seconds(100))
         #expect(owners.summary.pendingComparisons == 0)
-        owners.show(joining: [2], old: [3])
+        owners.show(joining: [2])
         owners.run(for: .seconds(4))
         #expect(owners.sent.isEmpty)
         owners.run(for: .seconds(1))

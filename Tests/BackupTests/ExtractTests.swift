@@ -62,19 +62,19 @@ import VirtualDisk
         return try BackupResponse(decoding: &answer)
     }
 
-    private func backUp(into directory: BackupDirectory, isEarlierMember: Bool = false) throws -> Run {
+    private func backUp(into directory: BackupDirectory, declinesPieces: Bool = false) throws -> Run {
         let desk = BackupDesk(
             of: member.store.reader, in: "data", on: member.disk, limits: RestoreLimits(valueBytes: 100))
         let session = BackupSession(id: 7, of: cluster.description, into: directory, scope: nil, isPartial: true)
         let response = try ask(session.requests[0], of: desk)
         let taken: StoreSnapshot? = if case .snapshot(let snapshot) = response { snapshot } else { nil }
-        var snapshot = try #require(taken)
-        if isEarlierMember { snapshot.offersExtracts = false }
+        let snapshot = try #require(taken)
         var copy = SnapshotCopy(of: snapshot, id: 7, at: member.id, into: directory)
         var sentByteCount = 0
         while let request = try copy.nextRequest() {
-            #expect(!isEarlierMember || request.extractOffset == nil)
-            sentByteCount += try copy.handle(ask(request, of: desk))
+            let isDeclined = declinesPieces && request.extractOffset != nil
+            sentByteCount += try copy.handle(
+                isDeclined ? .bytes(ExtractPiece.declined.encoded) : ask(request, of: desk))
         }
         #expect(copy.problem == nil && copy.missingByteCount == 0)
         #expect(copy.files.compactMap(directory.damage) == [])
@@ -84,10 +84,10 @@ import VirtualDisk
     }
 
     @Test(arguments: [false, true])
-    func `pages are not stored, and only an earlier member sends them`(isEarlier: Bool) throws {
-        let run = try backUp(into: directory, isEarlierMember: isEarlier)
+    func `pages are not stored, and only a member that declines pieces sends them`(declines: Bool) throws {
+        let run = try backUp(into: directory, declinesPieces: declines)
         #expect(run.copy.isSound && run.copy.byteCount < Self.pageByteCount)
-        #expect((run.sentByteCount > Self.pageByteCount) == isEarlier)
+        #expect((run.sentByteCount > Self.pageByteCount) == declines)
         #expect(try directory.values() == values)
     }
 
@@ -132,9 +132,9 @@ import VirtualDisk
         #expect(try directory.values() == ["a": ["3"], "b": ["2"]])
     }
 
-    @Test(arguments: [false, true]) func `a segment with a damaged page is copied whole`(isEarlier: Bool) throws {
+    @Test(arguments: [false, true]) func `a segment with a damaged page is copied whole`(declines: Bool) throws {
         try #require(member.disk.flipBits(1, in: "data/store/segment-0000000001.log", at: Self.pageByteCount))
-        let copy = try backUp(into: directory, isEarlierMember: isEarlier).copy
+        let copy = try backUp(into: directory, declinesPieces: declines).copy
         #expect(!copy.isSound)
         #expect(try copy == cluster.backUp(into: BackupDirectory()).0.members[0])
         #expect(try directory.values() == values)
@@ -152,7 +152,7 @@ import VirtualDisk
         let run = try backUp(into: directory)
         #expect(run.copy.isSound && (0..<Self.pageByteCount).contains(run.copy.byteCount - keptByteCount))
         #expect((run.sentByteCount > pages.readableBytes) == (keptByteCount == ExtractPiece.byteLimit))
-        #expect(try backUp(into: BackupDirectory(), isEarlierMember: true).copy == run.copy)
+        #expect(try backUp(into: BackupDirectory(), declinesPieces: true).copy == run.copy)
     }
 
     @Test func `a piece covers neither more than is missing nor less than it has`() {

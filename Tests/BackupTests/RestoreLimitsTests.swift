@@ -54,18 +54,6 @@ import Testing
         _ = try cluster.members[0].serve(BackupRequest(operation, to: .zero), in: cluster.description.makeRing())
     }
 
-    /// Returns a session for a cluster whose first member announces some capabilities, and the others all.
-    private func session(firstMemberHas capabilities: Capabilities) -> RestoreSession {
-        var description: ClusterDescription = cluster.description
-        description.membership = Membership(
-            description.membership.records.map { record in
-                var member: Member = record
-                member.softwareVersion = (member.name == "n1" ? capabilities : .own).announcement(by: "0.7.0")
-                return member
-            })
-        return RestoreSession(ofNewWritesTo: description, timeout: .seconds(1))
-    }
-
     @Test(arguments: [Space.objects, .quarantine])
     func `a member takes what the sides of a partition can write together`(space: Space) {
         let entries: [TransferEntry] = [
@@ -129,15 +117,11 @@ import Testing
         #expect(isSame)
     }
 
-    @Test func `a large key is sent only if all members take it, and the others are named`() {
-        let large: [TransferEntry] = [entry("large", siblings: 3, bytes: 6 << 20)]
-        var current: RestoreSession = session(firstMemberHas: .own)
-        let isAsked: Bool = if case .ask(let requests) = current.restore(large) { requests.count == 3 } else { false }
-        #expect(isAsked && current.refusalOfLargeKeys == nil)
-        var mixed: RestoreSession = session(firstMemberHas: Capabilities.own.subtracting(.largeRestores))
-        let isDone: Bool = mixed.restore(large) == .done
-        #expect(isDone && mixed.tally.tooLarge.map(\.text) == ["large"])
-        #expect(mixed.refusalOfLargeKeys?.hasPrefix("n1 runs a release") == true)
+    @Test func `a key beyond the usual size of a frame is sent`() {
+        var session = RestoreSession(ofNewWritesTo: cluster.description, timeout: .seconds(1))
+        let step = session.restore([entry("large", siblings: 3, bytes: 6 << 20)])
+        let isAsked: Bool = if case .ask(let requests) = step { requests.count == 3 } else { false }
+        #expect(isAsked)
     }
 
     @Test func `a key that does not fit into a request is named, and the others are restored`() throws {

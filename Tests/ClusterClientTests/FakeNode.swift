@@ -123,9 +123,9 @@ final class FakeNode: Sendable {
             var payload = ByteBuffer()
             var flags = FrameFlags.reply
             switch shared.answer(frame.kind, frame.payload) {
-            case .response(let response): response.encode(into: &payload, isExtended: true)
+            case .response(let response): response.encode(into: &payload)
             case .failure(let failure):
-                failure.encode(into: &payload, isExtended: true)
+                failure.encode(into: &payload)
                 flags.insert(.failure)
             case .bytes(let bytes): payload = bytes
             case .end:

@@ -153,17 +153,6 @@ import WireFormat
         await node.stop()
     }
 
-    @Test func `the rejection by an earlier release says to upgrade`() async throws {
-        let node = try await FakeNode.start { _, _ in .failure(.invalid("a message of kind 27 was rejected: kind")) }
-        try await withClient(of: node.endpoint) { client in
-            #expect(await drain(client.changes(prefix: "")).end?.description.contains("upgrade all members") == true)
-            let listing = await failure { () async throws(ClientFailure) in _ = try await client.perform(RangeRequest())
-            }
-            #expect(listing?.description.contains("upgrade all members") == true)
-        }
-        await node.stop()
-    }
-
     @Test func `a listing goes past empty pages, judges values at the page's time, and cannot loop`() async throws {
         let next = RangeCursor(key: key, changes: nil)
         let node = try await FakeNode.start { _, payload in

@@ -112,20 +112,6 @@ import WireFormat
         #expect(try await options(of: RequestOptions(), at: .localQuorums, overrides: true) == ["- -", "- -"])
         #expect(try await options(of: RequestOptions(), at: local) == ["- -", "- -"])
     }
-
-    @Test func `a local request is not sent to a node that cannot decode it, and the connection stays`() async throws {
-        let node = try await FakeNode.start(.absent)
-        try await withClient(of: node.endpoint) { client in
-            let refusal = await failure { () async throws(ClientFailure) in
-                _ = try await client.get(key, options: .local)
-            }
-            #expect(String(describing: refusal).contains("upgrade all members") && refusal?.outcome == .notApplied)
-            let usual = try await client.get(key)
-            #expect(usual.values.isEmpty)
-        }
-        #expect(node.requests.map(\.options.readsLocally) == [false] && node.connectionCount == 1)
-        await node.stop()
-    }
 }
 
 extension [Endpoint] {

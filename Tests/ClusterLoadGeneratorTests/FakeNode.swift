@@ -174,7 +174,7 @@ private final class FakeNodeConnection: RPCConnectionDelegate {
 
     private func reply(_ response: KeyResponse, _ id: UInt64, _ connection: RPCConnection) {
         _ = connection.send(kind: .request, flags: .reply, requestID: id) {
-            response.encode(into: &$0, isExtended: true)
+            response.encode(into: &$0)
         }
     }
 }

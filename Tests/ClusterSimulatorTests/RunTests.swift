@@ -65,17 +65,6 @@ import Testing
                 && report.hasSuffix("\nnot checked to the end, because of faults that move partitions: ownersAreTold"))
     }
 
-    @Test func `a report names the rules that an earlier release switches off`() throws {
-        let runs = (1...64).lazy.map { (seed: UInt64) in
-            var options = RunOptions(seed: seed)
-            (options.seconds, options.faults, options.areFaultsFixed) = (1, [], true)
-            return Simulation(options)
-        }
-        let report = try #require(runs.first { $0.world.options.earlierReleases > 0 }).run().report
-        #expect(report.contains("because of nodes of an earlier release: plainWritesReplace, answeredWritesAreOver"))
-        #expect(report.contains("an earlier release at the end: tombstonesAreReaped"))
-    }
-
     @Test func `a report names the drill that has failed`() {
         var outcome = RunOutcome(
             options: RunOptions(seed: 1), faults: FaultOptions(), violation: Violation(.goodput, "slow"), seconds: 0,

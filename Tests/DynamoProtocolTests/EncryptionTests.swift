@@ -36,8 +36,6 @@ import Testing
         let words = "disks of n1, n3 are not…--disks-are-encrypted true"
         client.refuses("CreateTable", [enabled: words], after: Client.table() + ",TableName:'other',")
         client.refuses("UpdateTable", [enabled: words, "SSESpecification:{KMSMasterKeyId:'k'}": words])
-        announce(declared, .tables)
-        client.refuses("UpdateTable", [enabled: "n2 runs a release"])
         announce(declared, .own, last: .removed)
         client.expect("CreateTable", Client.table() + ",TableName:'other',\(enabled)", "…{Status:'ENABLED'…")
     }
@@ -63,16 +61,12 @@ import Testing
         client.expect("DescribeTable", "", "…SSEDescription:{Status:'ENABLED'…")
     }
 
-    @Test func `a backup keeps the setting without a claim, and its draft needs only members that can read it`() throws
-    {
+    @Test func `a backup keeps the setting without a claim, and its draft needs no encrypted disks`() throws {
         announce(declared)
         client.expect("UpdateTable", withKey, "…")
         let copy = String(decoding: try CopyJSON.definition(packed: table().packed), as: UTF8.self)
         #expect(copy.contains(#"{"Status":"DISABLED","SSEType":"KMS","KMSMasterKeyArn":"k""#))
         client.origin.offersDrafts = true
-        announce(.own, .tableDrafts)
-        client.refuses("BeginTableDraft", [withKey: "n2 runs a release"], after: Client.table() + ",")
-        client.expect("BeginTableDraft", Client.table() + ",TableName:'other'", "Draft:…")
         announce(.own)
         client.expect("BeginTableDraft", Client.table() + "," + withKey, "Draft:…")
     }

@@ -85,7 +85,7 @@ extension FuzzTarget {
             message { $0.statistics() }, message { $0.formationNote() },
             message([Exchange(key: key, object: promise, hash: 5, fingerprint: 4, generation: .first)]),
             message([ExchangeAnswer.same, .copy(promise)]),
-            FuzzTarget(seeds: [encoded { KeyResponse.failed(.denied("no")).encode(into: &$0, isExtended: true) }]) {
+            FuzzTarget(seeds: [encoded { KeyResponse.failed(.denied("no")).encode(into: &$0) }]) {
                 var rest: ByteBuffer = $0
                 _ = try? KeyResponse(decoding: &rest).answering(operations[0])
             },

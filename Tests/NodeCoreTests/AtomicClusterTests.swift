@@ -179,21 +179,6 @@ import WireFormat
         #expect(response.dot != nil, "\(response)")
     }
 
-    @Test func `a member that runs no programs stops only these`() throws {
-        let node = try #require(cluster.hosts[owners[0]].node)
-        var membership = node.exchange.membership
-        membership.amend(cluster.hosts[owners[2]].id) {
-            $0.softwareVersion = Capabilities.own.subtracting(.programs).announcement(by: Release.version)
-        }
-        let view = ClusterView(ring: HashRing(membership, configuration: cluster.ring), own: node.id, unreachable: [])
-        let program = AtomicOperation(.program(key))
-        #expect(node.view.refusal(of: program) == nil)
-        let isUnsupported =
-            if case .unsupported(.atomicOperations, _) = view.refusal(of: program) { true } else { false }
-        #expect(isUnsupported)
-        #expect(view.refusal(of: AtomicOperation(.delete)) == nil)
-    }
-
     @Test func `a read that is strict for registers does not return a vote without a majority`() throws {
         #expect(try set("a").dot != nil)
         isolate(0, .known)

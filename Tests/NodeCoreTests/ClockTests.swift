@@ -72,7 +72,7 @@ import Testing
     }
 
     @Test(arguments: ["0.1.0", Release.version])
-    func `acknowledgements contain the clock if every member can read it`(version: String) throws {
+    func `acknowledgements contain the clock, whichever release a record names`(version: String) throws {
         let ring = RingConfiguration.standard
         let members = (1...2).map { number in
             Member(
@@ -97,7 +97,7 @@ import Testing
                 clocks.append(datagram.clock)
             }
         }
-        #expect(clocks == [version == Release.version ? 1_000_000 : 0])
+        #expect(clocks == [1_000_000])
     }
 
     @Test func `all nodes agree on the time even if two of three clocks are wrong`() throws {

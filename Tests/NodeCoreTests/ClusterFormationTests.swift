@@ -75,18 +75,16 @@ struct ClusterFormationTests {
         #expect(receive(.received(note(2, promise: 1, follows: record.clusterID)), by: &node) == [])
     }
 
-    @Test(arguments: [true, false])
-    func `a new cluster balances its tables unless a founder runs an earlier release`(areAllCurrent: Bool) {
+    @Test func `a new cluster balances its tables`() {
         var own = member(1)
         own.softwareVersion = Member.ownSoftwareVersion
         let record = FormationRecord(node: own.id, promise: NewNode(own), clusterID: 7)
         var node = ClusterFormation(expected: 3, configuration: Self.ring, member: own, record: record, seed: 1)
-        var notes = [note(2, promise: 1, follows: 7), note(3, promise: 1, follows: 7)]
-        for index in 0..<(areAllCurrent ? 2 : 1) { notes[index].member.softwareVersion = own.softwareVersion }
+        let notes = [note(2, promise: 1, follows: 7), note(3, promise: 1, follows: 7)]
         let choices = receive(.received(notes[0]), .received(notes[1]), by: &node).map {
             if case .begin(_, let membership) = $0 { membership.choosesBalancedTables } else { nil as Bool? }
         }
-        #expect(choices == [areAllCurrent])
+        #expect(choices == [true])
     }
 
     @Test("A candidate gives way to a smaller ID, and its followers change their promises only to a smaller ID")

@@ -28,7 +28,7 @@ import WireFormat
 
     private func answer(_ answer: ControlResponse, to number: UInt64, flags: FrameFlags = .reply) -> Frame {
         var payload = ByteBuffer()
-        answer.encode(into: &payload, isExtended: true)
+        answer.encode(into: &payload)
         return Frame(header: FrameHeader(kind: answer.kind, flags: flags, requestID: number), payload: payload)
     }
 

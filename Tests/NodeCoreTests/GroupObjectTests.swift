@@ -193,20 +193,16 @@ import WireFormat
         #expect(store.reader.hintCount == 0)
     }
 
-    @Test func `beside a member of release 0.5, a deleted page leaves a tombstone, and no head is buried`() throws {
+    @Test func `beside the record of an old release, a deleted page leaves no tombstone either`() throws {
         let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.reaping.period = nil }
         try fill(cluster, pages: 1)
         cluster.crash(2)
-        cluster.hosts[2].softwareVersion = Capabilities.own.subtracting(.pageDiscards).announcement(by: "0.5.0")
+        cluster.hosts[2].softwareVersion = "0.3.0"
         try cluster.start(2)
         cluster.run(.seconds(30))
         #expect(try call(.deletePage(name(0)), in: cluster) == .written)
         cluster.run(.seconds(1))
-        #expect(usage(in: cluster).map(\.deleted) == [1, 1, 1])
-        let burial = try call(.buryHead, in: cluster)
-        let refusal: GroupFailure? = if case .failed(let failure, isCertain: true) = burial { failure } else { nil }
-        #expect(refusal?.kind == .invalid, "\(burial)")
-        #expect(refusal?.reason.contains("upgrade it first") == true)
+        #expect(usage(in: cluster).map(\.deleted) == [0, 0, 0])
     }
 
     @Test func `a deleted page that repair brings back is removed at its source, without a sweep`() throws {
@@ -303,14 +299,6 @@ import WireFormat
             $0?.key
         }
         #expect(kept == [keys.page(name(0), of: group)] && reader.quarantinedCount == 0 && !reader.isSuspended)
-    }
-
-    @Test func `nothing is written while a member lacks the capability`() throws {
-        let cluster: VirtualCluster = try VirtualCluster.resting(3) { $0.earlierReleases = 1 }
-        let host: Int = try #require(cluster.hosts.firstIndex { !$0.isEarlierRelease })
-        let refusal: String = try #require(cluster.hosts[host].node?.view.refusalOfGroups)
-        let failure: GroupFailure = GroupFailure(.invalid, RequestFailure.invalid(refusal).description)
-        #expect(try call(.writePage(name(0), bytes(1)), in: cluster, at: host) == .failed(failure, isCertain: true))
     }
 
     @Test(arguments: [2, 3])

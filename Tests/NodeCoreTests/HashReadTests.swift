@@ -31,12 +31,9 @@ import WireFormat
         var known: [KnownCopy?] = []
         var replies: [KeyResponse] = []
 
-        init(_ size: QuorumSize = .quorum, release: String = Member.ownSoftwareVersion) throws {
+        init(_ size: QuorumSize = .quorum) throws {
             let members = ids.map { id in
-                var member = Member(
-                    id: id, name: "\(id.low)", host: "h", port: 7400, state: .up, holdings: .all(of: 32))
-                member.softwareVersion = release
-                return member
+                Member(id: id, name: "\(id.low)", host: "h", port: 7400, state: .up, holdings: .all(of: 32))
             }
             let ring = HashRing(Membership(members), configuration: try #require(RingConfiguration(partitions: 32)))
             shard = RequestShard(
@@ -86,16 +83,15 @@ import WireFormat
         #expect(read.replies.isEmpty && read.sent.map(\.hash) == [nil, nil])
     }
 
-    @Test func `a read of all replicas has no hash, nor has one among members of the first release`() throws {
+    @Test func `a read of all replicas has no hash`() throws {
         #expect(try Read(.all).sent.map(\.hash) == [nil, nil])
-        #expect(try Read(release: "0.1.0").sent.map(\.hash) == [nil])
     }
 
     @Test func `the hash and the agreement have their bytes on the wire`() throws {
         let request = PeerRequest.read(key: Self.key, view: PlacementView(epoch: .zero, fingerprint: 1), knownHash: 7)
         var (question, answer) = (ByteBuffer(), ByteBuffer())
         request.encode(into: &question)
-        PeerResponse.same.encode(into: &answer, isExtended: true)
+        PeerResponse.same.encode(into: &answer)
         #expect(Array(question.readableBytesView.suffix(11)) == [30, 0, 8, 0, 0, 0, 0, 0, 0, 0, 7])
         #expect(Array(answer.readableBytesView) == [12])
         #expect(try PeerRequest(decoding: &question) == request)

@@ -25,7 +25,7 @@ extension VirtualCluster {
             own.problems = node.control.problems(of: node.reader, acceptsWrites: true, failure: host.failure)
             amend(&own)
             var bytes = ByteBuffer()
-            own.encode(into: &bytes, isExtended: true)
+            own.encode(into: &bytes)
             statistics[host.id] = try NodeStatistics(decoding: &bytes)
         }
         return asking.control.status(from: statistics, at: now)

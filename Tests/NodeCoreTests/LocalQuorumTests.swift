@@ -33,20 +33,15 @@ import WireFormat
         if case .failed(let failure) = response { failure } else { nil }
     }
 
-    @Test func `a local quorum is refused with the name of a member that lacks it`() {
+    @Test func `the record of an old release does not prevent a local quorum`() {
         withSites { sites in
             let (cluster, old) = (sites.cluster, sites.world.hosts[5])
             sites.world.end(old, by: .kill)
-            old.softwareVersion = Capabilities.own.subtracting(.localQuorums).announcement(by: Release.version)
+            old.softwareVersion = "0.7.0"
             try cluster.restart(old)
-            let refusal = RequestFailure.invalid(
-                "local quorums: host-5 runs a release that does not support this: upgrade it first")
-            #expect(failure(of: cluster.ask(Self.put(.local), of: 0)) == refusal)
-            #expect(failure(of: cluster.ask(.get(GetRequest(key: Self.key)), of: 0)) == refusal)
-            let listing = cluster.submit(ListRequest(), to: 0)
-            cluster.run(for: 100)
-            #expect(cluster.listings[listing] == .failure(refusal))
-            #expect(failure(of: cluster.ask(Self.put(RequestOptions(write: .quorum)), of: 0)) == nil)
+            for request in [Self.put(.local), .get(GetRequest(key: Self.key))] {
+                #expect(failure(of: cluster.ask(request, of: 0)) == nil)
+            }
         }
     }
 

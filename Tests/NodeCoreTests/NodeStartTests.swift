@@ -58,6 +58,17 @@ struct NodeStartTests {
         return start
     }
 
+    @Test func `a seed of an old release keeps a new node from forming a cluster, and a member logs it`() {
+        let problem = SeedProblem.tooOld(seed: "seed2:7400", reason: "why")
+        var new = Self.start(.nothing, [.new, .tooOld("why")])
+        new.expected = 2
+        #expect(new.outcome == .wait(problem))
+        let member = DirectoryContents.member(Self.identity(), isAlone: false)
+        #expect(Self.start(member, [.itself, .tooOld("why")]).outcome == .resume([problem]))
+        let current = SeedReport.Finding.member(Self.ring(clusterID: 7), isStarting: false)
+        #expect(Self.start(.nothing, [.tooOld("why"), current]).outcome == .join(1))
+    }
+
     private static func summary(_ outcome: NodeStart.Outcome) -> String {
         switch outcome {
         case .createCluster: "create"

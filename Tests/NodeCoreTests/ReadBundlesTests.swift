@@ -44,8 +44,9 @@ import Testing
         #expect(sent == [3: [0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2]])
     }
 
-    @Test func `nothing is bundled while a member may not read such frames`() {
+    @Test func `only reads by hash, and their agreements, are bundled`() {
         let bundles = ReadBundles()
-        #expect(!bundles.takes(reads[0]) && !bundles.takes(PeerResponse.same))
+        #expect(bundles.takes(reads[0]) && bundles.takes(PeerResponse.same))
+        #expect(!bundles.takes(PeerRequest.time) && !bundles.takes(PeerResponse.copy(nil)))
     }
 }

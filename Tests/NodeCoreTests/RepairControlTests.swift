@@ -10,7 +10,7 @@ import Testing
     private let caller = ControlCaller(connection: 1, requestID: 1)
     private let ids = (0..<3).map { NodeID(high: 1, low: $0) }
 
-    /// Returns the effects of an event at a node that has clients, holds nothing, and knows an old member.
+    /// Returns the effects of an event at a node that has clients, holds nothing, and has the record of an old release.
     private func outcome(of event: ControlEvent) -> (effects: [ControlEffect], isPaused: Bool) {
         let members = ids.map {
             Member(
@@ -32,11 +32,11 @@ import Testing
         outcome(of: .handoffRequested(.inspect(query, epoch: .zero), from: ids[1], caller)).effects
     }
 
-    @Test func `a command is not passed on to members of an earlier release`() {
+    @Test func `a command is passed on to all other members`() {
         let recipients: [NodeID] = outcome(of: .repair(.pause)).effects.compactMap {
             if case .handoff(.direct, let node, _) = $0 { node } else { nil }
         }
-        #expect(recipients == [ids[1]])
+        #expect(recipients == [ids[1], ids[2]])
     }
 
     @Test(arguments: [1024, 2048])

@@ -46,8 +46,9 @@ import WireFormat
         }
         node.receive(.start(seeds: []), at: .zero, into: &effects)
         let adoptions = tasks().filter { if case .shard = $0.queue { true } else { false } }
-        try #require(adoptions.count == 3)
-        for (index, adoption) in adoptions.enumerated() {
+        // A second view follows, in which the node has caught up.
+        try #require(adoptions.count == 6)
+        for (index, adoption) in adoptions.prefix(3).enumerated() {
             node.receive(.finish(adoption), at: .zero, into: &effects)
             #expect(acceptsWrites(tasks()) == (index == 2))
         }

@@ -130,7 +130,7 @@ import WireFormat
                 return
             }
             var frame = ByteBuffer()
-            HandoffResponse.pulled(batch).encode(into: &frame, isExtended: true)
+            HandoffResponse.pulled(batch).encode(into: &frame)
             #expect(frame.readableBytes < FrameHeader.defaultLengthLimit)
             // All keys of a token are in one batch. A single entry may exceed the limit.
             #expect(batch.entries.count <= 2)

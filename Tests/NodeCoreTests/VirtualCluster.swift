@@ -114,7 +114,7 @@ final class VirtualCluster {
     /// Sends a membership to a node, as from the next host.
     func announce(_ exchange: MembershipExchange, to index: Int) {
         var payload = ByteBuffer()
-        exchange.encode(into: &payload, isExtended: false)
+        exchange.encode(into: &payload)
         inject(.exchange, payload, into: index)
     }
 

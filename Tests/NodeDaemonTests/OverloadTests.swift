@@ -250,26 +250,25 @@ extension ServedNode {
         }
     }
 
-    @Test(arguments: [[], ProtocolFeatures.congestion])
-    func `a congested node says so only to a peer that reads the flag`(features: ProtocolFeatures) async throws {
+    @Test func `a congested node says so to its peers`() async throws {
         try await ServedNode.run {
             $0.eventLoops = 1
         } _: { node in
             let traffic = try #require(node.embedded.server.gate.traffic)
             let hello = try Hello(
-                role: .peer, nodeID: NodeID(high: 7, low: 7), clusterName: "toystore", features: features)
+                role: .peer, nodeID: NodeID(high: 7, low: 7), clusterName: "toystore", features: .localQuorums)
             let connection = try await RPCClientConnection.connect(
                 to: node.embedded.server.endpoint, with: PeerDialer(as: hello),
                 on: MultiThreadedEventLoopGroup.singleton.next())
             var (question, flagged, congested) = (ByteBuffer(), 0, 0)
             PeerRequest.time.encode(into: &question)
             // Congestion ends after 100 ms, so a slow call may miss it.
-            while congested < 5 || !features.isEmpty && flagged == 0 {
+            while congested < 5 || flagged == 0 {
                 if traffic.end(.eventLoop(PeerAnswers()), lasting: 1_000_000_000) { congested += 1 }
                 let answer = try await connection.call(.replica, payload: question, timeout: .seconds(30))
                 if answer.flags.contains(.congestion) { flagged += 1 }
             }
-            #expect((flagged > 0) == !features.isEmpty)
+            #expect(flagged > 0)
             await connection.close()
         }
     }

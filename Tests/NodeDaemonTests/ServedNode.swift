@@ -84,7 +84,7 @@ struct ServedNode {
     func rpc(_ kind: FrameKind, asPeer: Bool = false, _ encode: (inout ByteBuffer) -> Void) async throws -> Frame {
         let id = asPeer ? NodeID(high: 7, low: 7) : .zero
         let hello = try Hello(
-            role: asPeer ? .peer : .client, nodeID: id, clusterName: "toystore",
+            role: asPeer ? .peer : .client, nodeID: id, clusterName: "toystore", features: .localQuorums,
             credential: ByteBuffer(string: token ?? ""))
         var dialer = PeerDialer(as: hello)
         dialer.encryption = tls?.encryption

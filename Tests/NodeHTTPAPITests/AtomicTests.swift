@@ -142,7 +142,6 @@ struct AtomicTests {
             (.timeout(required: 2, available: 1, outcome: .notApplied), 503),
             (.unavailable(required: 2, available: 1, missing: [], outcome: .unknown), 504),
             (.storage("full", outcome: .unknown), 504), (.invalid("value is not an integer or out of range"), 409),
-            (.unsupported(.atomicOperations, "upgrade n2"), 400),
         ]
         for (failure, status) in cases {
             let (response, requests) = try await ask("POST", "increment=1", script: [.failed(failure)])

@@ -146,18 +146,16 @@ struct FarewellTests {
         return ids.makeAsyncIterator()
     }
 
-    @Test(arguments: [true, false])
-    func `a peer gets a farewell if it reads one`(reads: Bool) async throws {
+    @Test func `a peer gets a farewell`() async throws {
         let cluster = try await LocalCluster(1)
         let hello = try Hello(
-            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore",
-            features: reads ? [.extensions, .farewell] : .extensions)
+            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: .localQuorums)
         var ids = responses(of: cluster.nodes[0], to: hello) {
             _ = $0.send(kind: .replica, requestID: 2, PeerRequest.time.encode)
         }
         #expect(await ids.next() == 2)
         await cluster.stop()
-        #expect(await ids.next() == (reads ? FrameHeader.farewellID : nil))
+        #expect(await ids.next() == FrameHeader.farewellID)
     }
 
     @Test(arguments: [true, false], [true, false])

@@ -18,7 +18,7 @@ struct FormationEndTests {
 
     private func connect(toPort port: Int) async throws -> RPCClientConnection {
         let hello = try Hello(
-            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: [.inquiry, .extensions])
+            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: [.inquiry, .localQuorums])
         while true {
             do {
                 return try await RPCClientConnection.connect(

@@ -227,7 +227,7 @@ struct InboundTests {
         let router = ConnectionRouter(responder: StartupResponder(configuration: .standard))
         for role in [ConnectionRole.client, .peer] {
             let node = role == .peer ? NodeID(high: 1, low: 2) : .zero
-            let hello = try Hello(role: role, nodeID: node, clusterName: "toystore")
+            let hello = try Hello(role: role, nodeID: node, clusterName: "toystore", features: .localQuorums)
             guard case .other(let reason)? = router.refusal(of: hello) else {
                 Issue.record("a \(role) was admitted")
                 continue
@@ -235,7 +235,7 @@ struct InboundTests {
             #expect(reason.contains("starting"))
         }
         let inquiry = try Hello(
-            role: .peer, nodeID: NodeID(high: 1, low: 2), clusterName: "toystore", features: [.inquiry, .extensions])
+            role: .peer, nodeID: NodeID(high: 1, low: 2), clusterName: "toystore", features: [.inquiry, .localQuorums])
         #expect(router.refusal(of: inquiry) == nil)
     }
 }

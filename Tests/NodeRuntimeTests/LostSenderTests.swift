@@ -12,7 +12,7 @@ import WireFormat
 @Suite(.timeLimit(.minutes(2))) struct LostSenderTests {
     private func connect(to node: NodeServer) async throws -> RPCClientConnection {
         let hello = try Hello(
-            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: .extensions)
+            role: .peer, nodeID: NodeID(high: 9, low: 9), clusterName: "toystore", features: .localQuorums)
         return try await RPCClientConnection.connect(
             to: node.endpoint, with: PeerDialer(as: hello), on: MultiThreadedEventLoopGroup.singleton.next())
     }

@@ -98,12 +98,6 @@ import WireFormat
         #expect(shard.spans == ["storage.read absent", "replica.read b found", "storage.write stored", "get found"])
     }
 
-    @Test func `a member of release 0.1 does not get the trace context`() throws {
-        var shard = try TracedShard(releaseOfC: "0.1.0")
-        try put(on: &shard)
-        #expect(shard.sent.count == 2 && shard.sent.allSatisfy { ($0.trace == nil) == ($0.node == "c") })
-    }
-
     @Test func `a request without a context has no spans, even if it has the ID of a traced one`() throws {
         var shard = try TracedShard()
         try put(on: &shard)

@@ -45,7 +45,7 @@ private final class SilentMember: Sendable {
     init(in node: NodeServer) async throws {
         let (requests, report) = AsyncStream.makeStream(of: Received.self)
         self.requests = requests
-        let hello = try Hello(role: .peer, nodeID: id, clusterName: "toystore", features: .extensions)
+        let hello = try Hello(role: .peer, nodeID: id, clusterName: "toystore", features: .localQuorums)
         let connectionCount = Atomic(0)
         listener = try await RPCListener.bind(
             to: Endpoint(host: "127.0.0.1", port: 0),
@@ -58,7 +58,7 @@ private final class SilentMember: Sendable {
         // The first answer has the configuration of the cluster, which the second request needs.
         for _ in 0..<2 {
             var payload = ByteBuffer()
-            exchange.encode(into: &payload, isExtended: false)
+            exchange.encode(into: &payload)
             payload = try await connection.call(.exchange, payload: payload, timeout: .seconds(10)).payload
             exchange = try MembershipExchange(decoding: &payload)
             exchange.membership.merge(

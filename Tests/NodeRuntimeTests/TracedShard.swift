@@ -29,7 +29,7 @@ struct TracedShard {
 
     static func id(_ name: String) -> NodeID { NodeID(high: 1, low: UInt64(name.utf8.first ?? 0)) }
 
-    init(releaseOfC: String = Release.version) throws {
+    init() throws {
         var tracingConfiguration = TracingConfiguration()
         tracingConfiguration.tracer = tracer
         tracing = ShardTracing(tracer: try #require(RequestTracer(tracingConfiguration, node: "a", cluster: "toys")))
@@ -38,8 +38,7 @@ struct TracedShard {
             membership.merge(
                 Member(
                     id: Self.id(name), name: name, host: "127.0.0.1", port: 7400, state: .up,
-                    holdings: .all(of: RingConfiguration.standard.partitions),
-                    softwareVersion: name == "c" ? releaseOfC : Release.version))
+                    holdings: .all(of: RingConfiguration.standard.partitions)))
         }
         let view = ClusterView(ring: HashRing(membership, configuration: .standard), own: Self.id("a"), unreachable: [])
         let keys = (0...).lazy.map { ByteBuffer(string: "secret \($0)") }

@@ -17,7 +17,7 @@ struct ViewAdoptionTests {
     private func connect(to node: NodeServer) async throws -> RPCClientConnection {
         try await RPCClientConnection.connect(
             to: node.endpoint,
-            with: PeerDialer(as: Hello(role: .peer, nodeID: peer, clusterName: "toystore", features: .extensions)),
+            with: PeerDialer(as: Hello(role: .peer, nodeID: peer, clusterName: "toystore", features: .localQuorums)),
             on: MultiThreadedEventLoopGroup.singleton.next())
     }
 

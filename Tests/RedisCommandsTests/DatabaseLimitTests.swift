@@ -14,19 +14,10 @@ import Testing
     }
 
     @Test(arguments: [(64, 1, 17), (256, 2, 17), (1024, 8, 34), (4096, 32, 136), (65_536, 32, 136)])
-    func `the limits in MiB follow the memory, from those of the earlier release on`(memory: Int, value: Int, step: Int)
-    {
+    func `the limits in MiB follow the memory`(memory: Int, value: Int, step: Int) {
         let own = limits(memory: memory << 20)
         #expect([own.valueBytes >> 20, own.stepBytes >> 20] == [value, step])
         #expect(own.stepBytes < GroupLimits.largestMessageBytes)
-    }
-
-    @Test func `beside an earlier release, nothing is larger than that takes`() {
-        let own = limits().besideEarlierReleases
-        var group = GroupLimits()
-        own.widen(&group)
-        #expect([own.valueBytes >> 20, own.stepBytes >> 20, group.messageBytes >> 20] == [1, 16, 16])
-        #expect(own.time == .seconds(2))
     }
 
     @Test func `a worker can put aside the largest job with a wrapper`() {

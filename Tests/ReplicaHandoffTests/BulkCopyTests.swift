@@ -19,13 +19,11 @@ import WireFormat
 
         init(
             _ configuration: InboundTransferConfiguration = InboundTransferConfiguration(),
-            listing: StorageAnswer = .scanned([], next: nil), earlierReleases: [UInt64] = []
+            listing: StorageAnswer = .scanned([], next: nil)
         ) {
             bench = Bench(machine: InboundTransfer(partitionCount: 4, configuration: configuration, seed: 1))
             self.listing = listing
-            var first = view(owners: [1, 2], holders: [2, 3])
-            first.membersWithoutRepair = earlierReleases.map(node)
-            tell(.viewChanged(first))
+            tell(.viewChanged(view(owners: [1, 2], holders: [2, 3])))
         }
 
         /// Starts a copy with these ranges.
@@ -117,11 +115,6 @@ import WireFormat
     @Test(arguments: [StorageAnswer.scanned([], next: 7), .failed])
     func `a node that may have much of the partitions only pulls`(listing: StorageAnswer) {
         let run = Run(listing: listing)
-        #expect(run.requests.isEmpty && run.pulls.count == 1)
-    }
-
-    @Test func `holders of earlier releases are not asked`() {
-        let run = Run(earlierReleases: [2, 3])
         #expect(run.requests.isEmpty && run.pulls.count == 1)
     }
 

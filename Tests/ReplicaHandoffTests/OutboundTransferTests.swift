@@ -143,12 +143,10 @@ import Testing
             bench.tell(.viewChanged(view(owners: [], holders: [1]))).isEmpty, "a partition without owners stays held")
     }
 
-    @Test("A longer listing is offered as a digest, and as a list only to owners that differ or cannot read a digest")
+    @Test("A longer listing is offered as a digest, and as a list only to owners that differ")
     func digests() {
         let bench = bench()
-        var owners = view(owners: [2, 3, 4], holders: [2, 3, 4])
-        owners.membersWithoutRepair = [node(4)]
-        _ = bench.tell(.viewChanged(owners))
+        _ = bench.tell(.viewChanged(view(owners: [2, 3, 4], holders: [2, 3, 4])))
         _ = bench.tell(.storedWithoutOwning(first))
         let listing = entries + [Entry(token: 7, hash: 3)]
         let list = HandoffRequest.offer(OfferRequest(partition: first, entries: listing, epoch: epoch))
@@ -157,7 +155,7 @@ import Testing
         #expect(
             bench.tell(.stored(ticket(1), .scanned(listing, next: nil))) == [
                 .send(digest, to: node(2), ticket(2)), .send(digest, to: node(3), ticket(3)),
-                .send(list, to: node(4), ticket(4)),
+                .send(digest, to: node(4), ticket(4)),
             ])
         #expect(bench.tell(.answered(ticket(2), .wanted([]), byteCount: 1)).isEmpty)
         #expect(bench.tell(.answered(ticket(4), .wanted([]), byteCount: 1)).isEmpty)

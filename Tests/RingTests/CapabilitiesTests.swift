@@ -5,7 +5,7 @@ import Testing
 @Suite struct CapabilitiesTests {
     /// A capability of a later build.
     private let later = Capabilities(rawValue: 1 << 63)
-    private let released: Capabilities = [.sinceRelease2, .sinceRelease3]
+    private let released: Capabilities = Capabilities(rawValue: 0x7ff)
 
     private func member(_ number: UInt64, _ version: String) -> Member {
         var member = makeMember(makeID(number))
@@ -13,11 +13,16 @@ import Testing
         return member
     }
 
+    @Test func `this build announces the bits of release 0.8, which that release looks for`() {
+        #expect(Member.ownSoftwareVersion == Release.version + "+caps1f3bffff800")
+        #expect(Capabilities.encryptedVersion == Release.version + "+caps1f3fffff800")
+    }
+
     @Test func `a member that announces nothing has what its release implies`() {
-        let found = ["", "x+caps", "0.1.9", "0.2.0", "0.3.0", "0.3.1-beta.1", "1.0.0"].map {
+        let found = ["", "x+caps", "0.2", "x.y.z", "0.1.9", "0.2.0", "0.3.0", "0.3.1-beta.1", "1.0.0"].map {
             Capabilities(announcedIn: $0).rawValue
         }
-        #expect(found == [0, 0, 0, 0xf, 0x7ff, 0x7ff, 0x7ff])
+        #expect(found == [0, 0, 0, 0, 0, 0xf, 0x7ff, 0x7ff, 0x7ff])
     }
 
     @Test(arguments: ["0.3.0", "0.4.0-beta.1"])
@@ -25,7 +30,6 @@ import Testing
         let version = released.union(later).announcement(by: release)
         #expect(version == release + "+caps8000000000000000")
         #expect(Capabilities(announcedIn: version) == released.union(later))
-        #expect(Release.readsExtensions(version) && Release.comparesCopies(version) && Release.balancesWeights(version))
         #expect(released.announcement(by: release) == release)
     }
 
@@ -58,11 +62,11 @@ import Testing
         var members = [member(3, "0.1.0"), member(1, "0.3.0"), member(2, "0.2.0"), member(4, "0.1.0")]
         members[3].state = .left
         #expect(
-            Capabilities.leases.refusal(by: members) == "n3 runs a release that does not support this: upgrade it first"
-        )
+            Capabilities.balancedWeights.refusal(by: members.prefix(2))
+                == "n3 runs a release that does not support this: upgrade it first")
         #expect(
-            Capabilities([.leases, .listing]).refusal(by: members)
+            Capabilities.balancedWeights.refusal(by: members)
                 == "n2, n3 run releases that do not support this: upgrade them first")
-        #expect(Capabilities.leases.refusal(by: members.dropFirst()) == nil)
+        #expect(Capabilities.balancedWeights.refusal(by: [members[1], members[3]]) == nil)
     }
 }

@@ -105,9 +105,8 @@ import Testing
         #expect(try apply([.remove(id[2])], to: apply([.remove(id[1])], to: start)).conflicts.isEmpty)
     }
 
-    @Test func `the loss of last copies is remembered until it is accepted, once all members can read that`() throws {
+    @Test func `the loss of last copies is remembered until it is accepted`() throws {
         let removals = id[1...3].map(MembershipChange.remove)
-        #expect(try apply(removals, to: cluster("aaaaaa"), risks: [.lastCopy]).lostPartitions(of: 64) == nil)
         let start = upgraded(cluster("aaaaaa"))
         var lost = try apply(removals, to: start, risks: [.lastCopy])
         let common = start.records.prefix(3).reduce(PartitionSet.all(of: 64)) { $0.intersection($1.holdings) }
@@ -184,17 +183,12 @@ import Testing
         }
     }
 
-    @Test func `a departure has a safeguard only if all members can read it`() throws {
-        func bytes(in membership: Membership) throws -> [UInt8] {
-            var buffer = ByteBuffer()
-            try apply([.leave(id[1])], to: membership)[id[1]]?.directive.encode(into: &buffer)
-            return Array(buffer.readableBytesView)
-        }
+    @Test(arguments: [Release.version, "0.1.0"])
+    func `a departure has a safeguard, whichever release a record names`(version: String) throws {
         var membership = cluster("aabb")
-        #expect(try bytes(in: membership) == [0, 0, 0, 1, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 3, 2])
-        membership.amend(id[2]) { $0.softwareVersion = "0.1.0" }
-        #expect(try bytes(in: membership) == [0, 0, 0, 1, 0x01, 0, 0, 0, 0])
-        let removal = try apply([.remove(id[2])], to: membership)[id[2]]?.directive
-        #expect(removal == Directive(epoch: 1, kind: .remove, weight: nil), "it has to read its own removal")
+        membership.amend(id[2]) { $0.softwareVersion = version }
+        var buffer = ByteBuffer()
+        try apply([.leave(id[1])], to: membership)[id[1]]?.directive.encode(into: &buffer)
+        #expect(Array(buffer.readableBytesView) == [0, 0, 0, 1, 0x09, 0, 0, 0, 0, 0, 0, 0, 1, 3, 2])
     }
 }

@@ -117,10 +117,11 @@ import Testing
         #expect(survives)
     }
 
-    @Test func `nothing is dropped while a member runs an earlier release`() {
+    @Test func `former members are dropped although a record names an old release`() {
         var membership = founders
         membership.amend(makeID(1)) { $0.softwareVersion = "0.1.0" }
-        #expect(turnover(10..<150, in: membership).records.count { $0.generation == 0 } == 143)
+        #expect(
+            turnover(10..<150, in: membership).records.map(\.id) == turnover(10..<150, in: founders).records.map(\.id))
     }
 
     @Test func `a full table accepts a member once another has gone`() {

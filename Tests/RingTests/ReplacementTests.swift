@@ -112,13 +112,13 @@ import Testing
         #expect(Self.owners(membership, .standard) == expected)
     }
 
-    @Test func `a replacement that would move other partitions, or that old releases cannot read, is refused`() throws {
+    @Test func `a replacement that would move other partitions is refused`() throws {
         let new = makeMember(makeID(9), state: .joining)
         let members = (1...3).map { makeMember(makeID($0)) }
-        func refusal(_ id: UInt64, with replacement: UInt64, isAlive: Bool = true, in membership: Membership)
+        func refusal(_ id: UInt64, with replacement: UInt64, in membership: Membership)
             -> MembershipChange.Refusal?
         {
-            let change = MembershipChange.replace(makeID(id), with: makeID(replacement), isAlive: isAlive)
+            let change = MembershipChange.replace(makeID(id), with: makeID(replacement), isAlive: true)
             var changed = membership
             let isApplied = changed.apply(change)
             let refusal = membership.refusal(of: change)
@@ -140,15 +140,9 @@ import Testing
         var old = members[1]
         old.softwareVersion = "0.1.4"
         let mixed = Membership([members[0], old, members[2], new])
-        #expect(refusal(1, with: 9, in: mixed) == .oldRelease(old.id))
-        #expect(refusal(2, with: 9, in: mixed) == .oldRelease(old.id))
-        #expect(refusal(2, with: 9, isAlive: false, in: mixed) == nil)
-        let change = MembershipChange.replace(old.id, with: new.id, isAlive: true)
-        #expect(throws: MembershipPlan.Failure.refused(change, .oldRelease(old.id))) {
-            try MembershipPlan([change], to: mixed, configuration: .standard)
-        }
-        for change in [MembershipChange.setWeight(new.id, 50), .setZone(new.id, "b")] {
-            #expect(mixed.refusal(of: change) == .oldRelease(old.id) && membership.refusal(of: change) == nil)
+        #expect(refusal(1, with: 9, in: mixed) == nil && refusal(2, with: 9, in: mixed) == nil)
+        for change in [MembershipChange.leave(old.id), .setWeight(new.id, 50), .setZone(new.id, "b")] {
+            #expect(mixed.refusal(of: change) == nil, "the record of an old release blocks nothing")
         }
     }
 

@@ -37,10 +37,4 @@ import Testing
         buffer.writeExtension(ExtensionTag(rawValue: 3)) { $0.writeRepeatingByte(65, count: 65_535) }
         #expect(try Self.read(buffer)[3]?.utf8.count == 65_535)
     }
-
-    @Test func `releases from 0.2 on read extension fields`() {
-        #expect(Release.readsExtensions(Release.version))
-        for version in ["0.2.0", "0.2.0-beta.1", "0.10.1", "1.0.0"] { #expect(Release.readsExtensions(version)) }
-        for version in ["", "0.1.0", "0.1.9", "1", "2.0", "x.y.z", "0.2"] { #expect(!Release.readsExtensions(version)) }
-    }
 }

@@ -14,7 +14,6 @@ import Testing
     @Test(arguments: [TableRequest.get(keys), .batch(keys), .write(keys.map(delete)), .scan()])
     func `the steps of a round share the room of their request`(request: TableRequest) throws {
         let node = FaultyNode(shards: 64)
-        node.plane.capabilities.limitsOutputs = true
         #expect(try node.perform(request) != "")
         let rounds = node.rounds.map { $0.compactMap(\.outputLimit) }.filter { $0.count > 10 }
         #expect(!rounds.isEmpty && rounds.allSatisfy { $0[0] * $0.count <= 4 << 20 })
@@ -26,15 +25,12 @@ import Testing
             #expect(try node.perform(.write([put("p=a")]), at: .prepare) { _ in .refused(kind) } == "notApplied")
             return node.sent(.prepare).map { $0.outputLimit.map { $0 >> 10 } }
         }
-        #expect(try kibibytes(after: .tooLarge) == [nil])
-        node.plane.capabilities.limitsOutputs = true
         #expect(try kibibytes(after: .busy) == [404])
         #expect(try kibibytes(after: .tooLarge) == [404, 1212, 3636, 10_908, 16_384])
     }
 
     @Test func `entries need no room`() throws {
         let node = FaultyNode()
-        node.plane.capabilities.limitsOutputs = true
         try node.perform(.write([put("p=a c=red")]))
         #expect(node.sent(.prepare).map(\.outputLimit) == [limits.largeOutputBytes, nil])
     }
@@ -90,7 +86,6 @@ import Testing
             let node = FaultyNode()
             node.shop.failing = [.fence]
             #expect(throws: TableFailure.self) { try node.shop.restore([]) }
-            node.plane.capabilities.limitsOutputs = true
             node.roundLimit = rounds
             let client = Client()
             survivor = client

@@ -48,10 +48,9 @@ import Testing
     }
 
     @Test func `rows have these bytes, in these groups`() throws {
-        shop.tables.planes[0].capabilities.countsAttempts = false
         shop.write([put("p=a c=red t=1900000000")])
         shop.failing = [.resolve, .fence]
-        shop.write([put("p=b")], name: .token(content: 7))
+        try shop.writeWithoutScope([put("p=b")], name: .token(content: 7))
         shop.edit { $0.schema.expiry = ExpirySchema(attribute: "u") }
         let words = try TableLimits().groups.flatMap { group in
             try shop.rows(of: group).map { "\(String(buffer: group.name)):\(hex($0.key))=\(hex($0.value));" }
@@ -69,12 +68,13 @@ import Testing
         #expect(words.joined() == golden.filter { !$0.isWhitespace })
     }
 
-    @Test func `a decision without a series has only the fields that earlier releases read`() throws {
+    @Test func `a decision without a series, and a tidying without outboxes, end early`() throws {
         var step = Decide(attempt: Attempt(home: 3, id: 7), name: nil, shards: [5], results: [])
         let golden = "03 0000000000000007 00 010105 0100"
         #expect(hex(step.packed) == golden.filter { !$0.isWhitespace })
         step.series = [nil, nil]
         #expect(try Decide(packed: step.packed).series.count == 2)
+        #expect(Tidy.Answer().packed == ByteBuffer(bytes: [0, 0, 0, 0]))
     }
 
     @Test func `a program that is cut fails, and one that is changed does not trap`() throws {

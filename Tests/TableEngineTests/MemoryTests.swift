@@ -26,7 +26,6 @@ private final class SmallNode {
         var limits = TableLimits()
         limits.replyBytes = Self.replyBytes
         plane = TablePlane(limits: limits, seed: 9)
-        plane.capabilities.limitsOutputs = true
         let value = Item.Attribute(bytes("v"), .binary(ByteBuffer(repeating: 1, count: count)))
         for number in items { shop.write([ItemChange(.put, Item(item("p=k\(number)").attributes + [value]))]) }
         // This fills the cache of tables.

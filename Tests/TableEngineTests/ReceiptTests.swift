@@ -152,10 +152,9 @@ import Testing
         #expect(shop.tables.collisions == ["t"])
     }
 
-    @Test func `a coordinator of the earlier release gets a receipt without details`() throws {
+    @Test func `a name without a scope gets a receipt without details`() throws {
         shop.write([put("p=a")], name: first)
-        shop.tables.planes[0].capabilities.countsAttempts = false
-        shop.write([put("p=a")], name: retry)
+        try shop.writeWithoutScope([put("p=a")], name: retry)
         let sent = shop.programs[shop.programs.count - 1]
         guard case .done(var output) = shop.tables.run(GroupRequest(program: sent.program), on: sent.group),
             try OutputKind(decoding: &output) == .answer,
@@ -172,12 +171,13 @@ import Testing
         #expect(try storedBytes() < 100)
     }
 
-    @Test(arguments: [0, 1], [false, true])
-    func `tries count once at nodes that disagree on the capability`(node: Int, isOvertaken: Bool) throws {
-        shop.tables.planes[0].capabilities.countsAttempts = false
+    @Test(arguments: [false, true], [false, true])
+    func `tries count once if only one of them has a scope`(isEarlierScoped: Bool, isOvertaken: Bool) throws {
         let changes = [echo(byteCount: 1000)]
-        #expect(shop.write(changes, name: isOvertaken ? retry : first, at: node) == "written")
-        #expect(shop.write(changes, name: isOvertaken ? first : retry, at: 1 - node) == "repeated")
-        #expect(try shownBytes() == nil)
+        func write(_ name: RequestName.Kind, isScoped: Bool) throws -> String {
+            try isScoped ? shop.write(changes, name: name) : shop.writeWithoutScope(changes, name: name)
+        }
+        #expect(try write(isOvertaken ? retry : first, isScoped: isEarlierScoped) == "written")
+        #expect(try write(isOvertaken ? first : retry, isScoped: !isEarlierScoped) == "repeated")
     }
 }

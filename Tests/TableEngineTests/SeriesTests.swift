@@ -11,7 +11,6 @@ import Testing
     var shop: Shop { node.shop }
 
     init() throws {
-        node.plane.capabilities.sharesCommits = true
         shop.write([put("p=a c=red n=0")])
         try node.perform(.get(["a"]))
     }
@@ -154,13 +153,11 @@ import Testing
         #expect(try result == "written conflict written" && entries() == [item("p=a c=red n=2")])
     }
 
-    @Test(arguments: [true, false])
-    func `a line has a limit, and needs the capability`(isSupported: Bool) throws {
-        node.plane.capabilities.sharesCommits = isSupported
+    @Test func `a line has a limit`() throws {
         node.roundLimit = 1
         let request = try add(as: 0)
-        let count = isSupported ? WriteLines.lengthLimit + 2 : 3
+        let count = WriteLines.lengthLimit + 2
         let outcomes = try node.handle((0..<count).map { .requested(request, client: UInt64($0)) })
-        #expect([outcomes.count, node.sent(.prepare).count] == (isSupported ? [1, 1] : [0, 3]))
+        #expect([outcomes.count, node.sent(.prepare).count] == [1, 1])
     }
 }

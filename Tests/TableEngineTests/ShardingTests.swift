@@ -53,30 +53,6 @@ import Testing
         #expect(results == ["written", "repeated"])
     }
 
-    @Test func `a member of an earlier release holds up only the first table`() throws {
-        let shop = Shop(secondSetting: 2)
-        shop.tables.planes[1].capabilities.shardingRefusal = "upgrade n3"
-        let withTable = shop.tables.groups
-        shop.tables.groups = [:]
-        let failure = #expect(throws: TableFailure.self) { try create("u", in: shop) }
-        #expect(String(describing: failure).contains("--table-shards 2 yet. upgrade n3"))
-        shop.tables.groups = withTable
-        #expect(try create("u", in: shop) == 64)
-        shop.tables.groups = withTable
-        shop.edit { $0.isDeleting = true }
-        #expect(try create("u", in: shop) == 64)
-        #expect(!shop.steps.contains(.findSharding))
-    }
-
-    @Test(arguments: [4, 64]) func `an unreadable step names the member that needs 64 shards`(count: Int) throws {
-        let node = FaultyNode(shards: count)
-        node.plane.capabilities.shardingRefusal = "upgrade n3"
-        let outcomes = try node.handle([.requested(.write([put("p=a")]), client: 0)], at: .prepare) { _ in
-            .refused(.invalid)
-        }
-        #expect(String(describing: outcomes).contains("upgrade n3") == (count != 64))
-    }
-
     @Test func `a transaction whose entries are too large for the only shard ends with its first step`() throws {
         let node = FaultyNode(shards: 1)
         node.shop.edit { table in

@@ -36,6 +36,7 @@ final class Shop {
 
     let tables: IdealTables
     var steps: [StepKind] = []
+    /// The program of each step, without the limit of its output.
     var programs: [(program: ByteBuffer, group: ByteBuffer)] = []
     /// Steps of these kinds do not run, and their outcome is unknown.
     var failing: [StepKind] = []
@@ -46,13 +47,20 @@ final class Shop {
         tables = IdealTables(limits: limits, secondShardCount: secondSetting)
         create(key: key)
         tables.intercept = { [unowned self] request, group in
-            guard let kind = request.program.readableBytesView.first.flatMap({ StepKind(rawValue: Int($0)) }) else {
+            let program = Self.withoutLimit(request.program)
+            guard let kind = program.readableBytesView.first.flatMap({ StepKind(rawValue: Int($0)) }) else {
                 return nil
             }
             steps.append(kind)
-            programs.append((request.program, group))
+            programs.append((program, group))
             return failing.contains(kind) ? .unknown(Self.fault) : nil
         }
+    }
+
+    private static func withoutLimit(_ program: ByteBuffer) -> ByteBuffer {
+        var rest = program
+        let hasLimit = (try? Int(decoding: &rest)) == TableInterpreter.limitMark && (try? Int(decoding: &rest)) != nil
+        return hasLimit ? rest : program
     }
 
     func create(key: KeySchema = Shop.key) {
@@ -89,6 +97,23 @@ final class Shop {
         case .success(let other): String("\(other)".prefix { $0 != "(" })
         case .failure(let failure): String("\(failure)".prefix { $0 != "(" })
         }
+    }
+
+    /// Writes with a name that reaches the shards without its scope, and so leaves a receipt as release 0.5 has.
+    @discardableResult
+    func writeWithoutScope(_ changes: [ItemChange], name kind: RequestName.Kind) throws -> String {
+        let name = RequestName(digest: bytes("0123456789abcdef"), kind)
+        let scoped = name.scoped(
+            to: RequestName.Scope(space: try table().schema.id, endsWithTable: name.content == nil))
+        let observe = tables.intercept
+        defer { tables.intercept = observe }
+        tables.intercept = { [unowned tables] request, group in
+            let program = Array(request.program.readableBytesView)
+                .replacing(Array(scoped.packed.readableBytesView), with: Array(name.packed.readableBytesView))
+            let changed = GroupRequest(program: ByteBuffer(bytes: program))
+            return observe(changed, group) ?? tables.run(changed, on: group)
+        }
+        return write(changes, name: kind)
     }
 
     func get(_ keys: [String], at node: Int = 0) throws -> [Item?] {

@@ -19,7 +19,7 @@ import Testing
 
     func name(in space: UInt64) -> RequestName {
         RequestName(digest: bytes("call"), .invocation(isRetry: true)).scoped(
-            to: RequestName.Scope(space: space, endsWithTable: space != 0), if: true)
+            to: RequestName.Scope(space: space, endsWithTable: space != 0))
     }
 
     func draft(_ work: Work) throws -> WriteDraft { try shop.run { try WriteDraft(work, isSole: true, in: $0) } }

@@ -108,12 +108,10 @@ import Testing
         #expect(result == failure && node.sent(.resolve).count == 2)
     }
 
-    @Test(arguments: [false, true]) func `only a resolution that nobody waits for is deferred`(isSupported: Bool) throws
-    {
-        node.plane.capabilities.sharesCommits = isSupported
+    @Test func `only a resolution that nobody waits for is deferred`() throws {
         try shop.abandonIntent(on: "a", in: 2)
         #expect(try node.perform(.write(pair)) == "written")
-        #expect(node.sent(.resolve).map(\.isDeferred) == [false, isSupported])
+        #expect(node.sent(.resolve).map(\.isDeferred) == [false, true])
     }
 
     @Test func `a node's pauses and its list of finished attempts have limits`() {

@@ -9,8 +9,6 @@ import WireFormat
 
 /// What the verbs do if an operation fails. `atomic-commands.sh` runs them with real nodes.
 @Suite(.timeLimit(.minutes(1))) struct AtomicVerbTests {
-    private static let rejection = RequestFailure.refused(.request, .invalid("put"))
-
     @Test(arguments: [["put", "key", "a", "--if-absent", "--quiet"], ["delete", "key", "--if-present"]])
     func `a conditional write without a majority is refused`(_ call: [String]) async throws {
         try await StoringNode.run { node in
@@ -34,7 +32,6 @@ import WireFormat
         let failures: [(RequestFailure, CommandSupport.ExitStatus, String)] = [
             (.timeout(required: 2, available: 1, outcome: .unknown), .unknown, "before you repeat"),
             (.timeout(required: 2, available: 1, outcome: .notApplied), .cannotServe, "Nothing was written."),
-            (Self.rejection, .cannotServe, "upgrade all members"),
         ]
         for (failure, status, words) in failures {
             try await StoringNode.run { node in

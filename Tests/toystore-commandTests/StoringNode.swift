@@ -207,7 +207,7 @@ final class StoringNode: Sendable {
             var payload = frame.payload
             var answer = ByteBuffer()
             if frame.kind == .request, let request = try? KeyRequest(decoding: &payload) {
-                node.serve(request).encode(into: &answer, isExtended: true)
+                node.serve(request).encode(into: &answer)
             } else if frame.kind == .backup, let request = try? BackupRequest(decoding: &payload) {
                 node.serve(request).encode(into: &answer)
             } else if frame.kind == .keys, let query = try? KeyQuery(decoding: &payload) {

@@ -26,8 +26,7 @@ struct ArchiveWait {
     }
 
     private func wait(through links: MemberLinks, on console: Console) async throws {
-        try links.require(.archiveHealth, to: Self.purpose)
-        let client = try ApplyClient(links, to: Self.purpose)
+        let client = ApplyClient(links, to: Self.purpose)
         let start = ContinuousClock.now
         var wait = PointWait()
         var display = ProgressDisplay(on: console)

@@ -41,7 +41,6 @@ struct Promote: Verb, Sendable {
         if let place { _ = try ArchivePlace(argument: place) }
         console.ifInterrupted(say: "Run the command again.")
         let outcome: Promotion.Outcome = try await cluster.withMembers(on: console, to: Self.purpose) { links in
-            try links.require(.snapshots, to: Self.purpose)
             let cipher: (any Cipher)? = try noArchive ? nil : archive.cipher(on: console)
             return try await console.interruption.delaying { try await promote(through: links, cipher, on: console) }
         }

@@ -14,7 +14,7 @@ struct DatabaseExplanation: Encodable {
     let runner: String?
     /// Absent if they cannot be counted.
     private(set) var keys: Int?
-    /// The estimated size of one copy. Also absent if the runner has release 0.5.
+    /// The estimated size of one copy.
     private(set) var bytes: Int?
     /// The commands of about the last ten seconds. Absent if the status cannot be had.
     private(set) var usage: DataUsage?
@@ -25,7 +25,7 @@ struct DatabaseExplanation: Encodable {
 
     /// Asks the cluster, and has the runner read the whole database.
     init(of number: Int, through links: MemberLinks) async throws {
-        let source: AtomicDatabase = try links.database(number)
+        let source: AtomicDatabase = links.database(number)
         var rest: ByteBuffer = try await source.send(CopyRequest(.locate, in: number)).bytes
         let first: NodeID = try rest.decodeNodeID("runner")
         var names: [String] = []

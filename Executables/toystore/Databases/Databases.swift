@@ -37,7 +37,7 @@ struct Databases: Verb {
 
     /// Measures all databases now, and at once, so that one which does not answer hides no other.
     private static func survey(through links: MemberLinks, with status: ClusterStatus) async throws -> Survey {
-        let databases: [AtomicDatabase] = try AtomicDatabase.numbers.map { try links.database($0) }
+        let databases: [AtomicDatabase] = AtomicDatabase.numbers.map(links.database)
         let answers: [Task<CopyAnswer, any Error>] = databases.map { database in Task { try await database.survey() } }
         defer { for answer in answers { answer.cancel() } }
         var found = Survey()

@@ -107,11 +107,7 @@ struct Tokens: ParsableCommand {
             let id = try CommandFailure.converting(BuiltInCryptography.get).identity(ofToken: ByteBuffer(string: text))
             let purpose = "create the token \(name)"
             // The time of the cluster, since that of this host may be wrong.
-            let now = try await cluster.withMembers(on: console, to: purpose) { links in
-                if aws || grants.namesTables { try links.require(.tables, to: purpose) }
-                if grants.namesChannels { try links.require(.channelGrants, to: purpose) }
-                return links.cluster.time
-            }
+            let now = try await cluster.withMembers(on: console, to: purpose) { $0.cluster.time }
             let token = AccessToken(
                 id: id, name: name, grants: grants, created: now,
                 expires: expires.map { now + UInt64($0 / .milliseconds(1)) } ?? .max)

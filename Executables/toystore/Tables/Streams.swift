@@ -31,8 +31,7 @@ struct Streams: Verb {
         if let purge { return try await dropRecords(of: purge, on: console) }
         let purpose = "list the streams"
         let streams: [StreamReport] = try await cluster.withMembers(on: console, to: purpose) { links in
-            try links.require(.streams, to: purpose)
-            return try await StreamReport.all(through: links)
+            try await StreamReport.all(through: links)
         }
         guard !cluster.json else { return try console.write(["streams": streams].json) }
         guard !streams.isEmpty else { return try console.write("there are no streams\n") }
@@ -48,8 +47,7 @@ struct Streams: Verb {
     private func dropRecords(of table: String, on console: Console) async throws(CommandFailure) {
         let purpose = "purge the streams of \(table)"
         let count: Int = try await cluster.withMembers(on: console, to: purpose) { links in
-            try links.require(.streams, to: purpose)
-            return try await RemoteTable(table, through: links).call("PurgeStreams")["StreamCount"]?.wholeNumber ?? 0
+            try await RemoteTable(table, through: links).call("PurgeStreams")["StreamCount"]?.wholeNumber ?? 0
         }
         guard count > 0 else {
             throw CommandFailure(.no, "there is no stream of \(table). toystore streams lists them.")

@@ -34,9 +34,9 @@ struct Tables: Verb {
         /// Absent if some shards have not answered.
         let items: UInt64?
         let bytes: UInt64?
-        /// What is kept for retries. Also absent while a member runs release 0.5.
+        /// What is kept for retries.
         let receiptBytes: UInt64?
-        /// The same for all tables. Absent at a node of release 0.5.
+        /// The same for all tables.
         let shards: Int?
         let indexes: [Index]
         /// The attribute of the time to live. Absent if that is off.

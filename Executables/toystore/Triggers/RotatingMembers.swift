@@ -20,8 +20,7 @@ final class RotatingMembers: StreamEndpoint {
     private let timeout: Duration
     private let state: Mutex<State>
 
-    init(_ links: MemberLinks, timeout: Duration) throws(CommandFailure) {
-        try links.require(.streams, to: "use triggers")
+    init(_ links: MemberLinks, timeout: Duration) {
         (self.links, self.timeout) = (links, timeout)
         state = Mutex(State(cluster: links.cluster))
     }

@@ -79,7 +79,7 @@ struct Trigger: Verb {
         if let mistake { throw CommandFailure(.usage, mistake) }
         let target: TriggerRun.Target? = try target(on: console)
         try await cluster.withMembers(on: console, to: "use the triggers of \(table)") { links in
-            let members = try RotatingMembers(links, timeout: cluster.timeout ?? .seconds(5))
+            let members = RotatingMembers(links, timeout: cluster.timeout ?? .seconds(5))
             let streams: RemoteStreams = RemoteStreams(table: table, members: members)
             let names: TriggerNames = TriggerNames(streams: streams, isJSON: cluster.json, console: console)
             guard let name else { return try await names.list() }

@@ -81,9 +81,7 @@ package struct ArchiveHealth: Sendable {
         verdict.archive?.overdue = time > deadline || lacksWholePoints && !isFirstCopy
         verdict.failure = (report?.problem ?? logbookLoss).map { HealthProblem(.archive, $0) }
         verdict.disagreement = report.flatMap { Self.disagreement(of: $0.candidates(among: members), among: members) }
-        if let refusal = Capabilities.snapshots.refusal(by: members) {
-            verdict.standstill = HealthProblem(.archive, "nothing is archived, because \(refusal)")
-        } else if time > deadline {
+        if time > deadline {
             verdict.standstill = HealthProblem(
                 .archive, "the archive gets no points: check its place, and the logs of the members with --archive")
         } else if lacksWholePoints, let status = report?.status {

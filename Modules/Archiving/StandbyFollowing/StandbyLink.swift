@@ -49,10 +49,7 @@ package struct StandbyLink {
     }
 
     func readRecord(then next: @escaping FollowCompletion<StandbyRecord?>) {
-        let fail: FollowCompletion<Void> = { next($0.map { nil }) }
-        findOutdatedMembers(else: fail) {
-            ask($0 == nil ? .readRecord : .readEarlierRecord, for: \.asRecord, then: next)
-        }
+        ask(.readRecord, for: \.asRecord, then: next)
     }
 
     /// Stores the first record, unless there is one.
@@ -67,41 +64,6 @@ package struct StandbyLink {
     ) {
         var new = old
         edit(&new)
-        guard new != new.inFirstFormat, old == old.inFirstFormat else { return swap(old, new, then: next, by: edit) }
-        findOutdatedMembers(else: next) { [new] reason in
-            guard let reason else { return swap(old, new, then: next, by: edit) }
-            guard let plain = new.inFirstFormat else {
-                return next(
-                    .failure(
-                        .refusal("the standby has to be loaded anew from a point with a lower number, but \(reason)")))
-            }
-            swap(old, plain, then: next, by: edit)
-        }
-    }
-
-    /// Fails if the standby would not take a plain value of this size. A member of an earlier release does not tell.
-    func checkValue(ofSize byteCount: Int, then next: @escaping FollowCompletion<Void>) {
-        let answered: FollowCompletion<Int> = {
-            next($0.flatMap { byteCount <= $0 ? .success(()) : .failure(.valueTooLarge) })
-        }
-        findOutdatedMembers(else: next) { reason in
-            if reason == nil { ask(.readValueLimit, for: \.asLimit, then: answered) } else { next(.success(())) }
-        }
-    }
-
-    private func findOutdatedMembers(
-        else fail: @escaping FollowCompletion<Void>, then next: @escaping (String?) -> Void
-    ) {
-        describe { result in
-            guard let cluster = result.value(else: fail) else { return }
-            next(Capabilities.archiveHealth.refusal(by: cluster.membership.records))
-        }
-    }
-
-    private func swap(
-        _ old: StandbyRecord, _ new: StandbyRecord, then next: @escaping FollowCompletion<Void>,
-        by edit: @escaping (inout StandbyRecord) -> Void
-    ) {
         ask(.swapRecord(old: old, new: new), for: \.asRecord) { result in
             guard let stored = result.value(else: next) else { return }
             guard stored != new else { return next(.success(())) }
@@ -110,6 +72,14 @@ package struct StandbyLink {
             else { return next(.failure(.overtaken)) }
             update(current, then: next, by: edit)
         }
+    }
+
+    /// Fails if the standby would not take a plain value of this size.
+    func checkValue(ofSize byteCount: Int, then next: @escaping FollowCompletion<Void>) {
+        let answered: FollowCompletion<Int> = {
+            next($0.flatMap { byteCount <= $0 ? .success(()) : .failure(.valueTooLarge) })
+        }
+        ask(.readValueLimit, for: \.asLimit, then: answered)
     }
 
     private func insist<Value>(

@@ -2,8 +2,7 @@ import ClusterArchive
 import DynamoProtocol
 import GroupSnapshots
 
-/// Serves DynamoDB's operations for backups at a node. All members must have the capability
-/// `snapshots`, and the caller has checked the grants.
+/// Serves DynamoDB's operations for backups at a node. The caller has checked the grants.
 package final class TableBackupDesk {
     private static let busy: DynamoReply = DynamoReply(
         error: "ThrottlingException", "Too many calls wait for the archive: try again later")

@@ -97,7 +97,7 @@ package struct CatchUp: Sendable {
         expire(at: now, into: &effects)
     }
 
-    /// Handles a view, or a result. It does nothing until all members have atomic operations.
+    /// Handles a view, or a result.
     package mutating func receive(_ event: TransferEvent, at now: Instant, into effects: inout Effects<TransferEffect>)
     {
         switch event {
@@ -130,7 +130,6 @@ package struct CatchUp: Sendable {
         guard let view else { return }
         (trusted, forsaken) = (trusted.intersection(view.held), forsaken.intersection(view.held))
         guard !doubted.isEmpty else { return }
-        guard view.members(lacking: .atomicOperations).isEmpty else { return holders = [] }
         let none = PartitionSet.none(of: doubted.capacity)
         holders.removeAll { !view.isMember($0.node) }
         for index in holders.indices {

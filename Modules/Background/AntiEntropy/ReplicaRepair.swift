@@ -141,13 +141,13 @@ public struct ReplicaRepair: TransferMachine, Sendable {
             known = known.drop { $0.node < node }
             var peer =
                 known.first.flatMap { $0.node == node ? $0 : nil } ?? Peer(node: node, due: time(1...6, after: now))
-            let isReachable = view.isReachable(node) && view.supports(.antiEntropy, at: node)
+            let isReachable = view.isReachable(node)
             if isReachable, !peer.isReachable {
                 // Hints get a head start, because they need no search.
                 peer.due = max(peer.due, now.advanced(by: retryDelay * (view.isDistant(node) ? 12 : 1)))
             }
             peer.isReachable = isReachable
-            if isFirst || !isReachable, configuration.comparesAfterAbsence, view.supports(.antiEntropy, at: node) {
+            if isFirst || !isReachable, configuration.comparesAfterAbsence {
                 peer.absence = .open
                 if isFirst { peer.isAbsentSinceStart = true }
             }

@@ -144,8 +144,8 @@ public struct Reaper: TransferMachine, Sendable {
         guard case .scanned(let entries, let next) = answer, let view else {
             return finish(blockedBy: view.map { [$0.own] } ?? [], at: now, into: &effects)
         }
-        var absent = view.members.filter { !view.isReachable($0) || !view.supports(.reaping, at: $0) }
-        if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = view.members(lacking: .reaping) }
+        var absent = view.members.filter { !view.isReachable($0) }
+        if PlantedBug.absentMemberIsNotPolled.isPlanted { absent = [] }
         found += entries
         if next != nil { scannedKeys += configuration.scanLimit }
         let isBlocked: Bool = !found.isEmpty && !absent.isEmpty

@@ -26,8 +26,6 @@ public struct TransferView: Sendable {
     /// The members in the ring, sorted.
     public let members: [NodeID]
 
-    /// The members that cannot do all that this node can, with what they can do. Usually there are none.
-    private var limitedMembers: [(node: NodeID, capabilities: Capabilities)] = []
     /// Whether this node's zone is one of several sites, for some partition.
     private(set) var hasSite: Bool = false
     /// The members of this node's zone, sorted.
@@ -179,23 +177,6 @@ public struct TransferView: Sendable {
             + (siteOwnerCount(of: partition).map { awaited(among: all.filter(isInSite), owners: $0) } ?? [])
     }
 
-    /// Returns the members that lack some of these capabilities of this node.
-    package func members(lacking needed: Capabilities) -> [NodeID] {
-        limitedMembers.filter { !$0.capabilities.isSuperset(of: needed) }.map(\.node)
-    }
-
-    /// Returns whether a member has some capabilities of this node too.
-    package func supports(_ needed: Capabilities, at node: NodeID) -> Bool {
-        !limitedMembers.contains { $0.node == node && !$0.capabilities.isSuperset(of: needed) }
-    }
-
-    /// The members whose release does not answer a ``CopyQuery`` or a ``ReapRequest``. Members that are set here count
-    /// as nodes of release 0.2.
-    public var membersWithoutRepair: [NodeID] {
-        get { members(lacking: .antiEntropy) }
-        set { limitedMembers = newValue.map { ($0, .sinceRelease2) } }
-    }
-
     private static func position(of node: NodeID, in members: [NodeID]) -> UInt16? {
         var low = 0
         var high = members.count
@@ -237,7 +218,6 @@ extension TransferView {
             siteOwnerCounts = ring.partitions.map { site.protectedOwnerCount(among: ring.replicas(of: $0)) }
             hasSite = siteOwnerCounts.contains { $0 != nil }
         }
-        limitedMembers = ring.members.filter { !$0.supports(.own) }.map { ($0.id, $0.capabilities) }
     }
 }
 

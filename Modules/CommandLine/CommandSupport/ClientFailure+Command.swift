@@ -11,8 +11,8 @@ extension ClientFailure {
         switch self {
         case _ where isDenied: .denied
         case .failed(.preconditionFailed): .no
-        case .failed(.unsupported(.keyQueries, _)), .failed(.timeIsDisputed): .cannotServe
-        case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid), .failed(.unsupported),
+        case .failed(.timeIsDisputed): .cannotServe
+        case .failed(.unattainable), .failed(.tooLarge), .failed(.invalid),
             .failed(.valueIsStructured), .tooLarge, .invalid:
             .usage
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy, .cancelled, .closed: .cannotServe
@@ -40,9 +40,7 @@ extension ClientFailure {
             "Read the key before you write it again, allow more time with --timeout, or use another --node."
         case .malformedAnswer:
             "Make sure that toystore and the nodes are of the same release."
-        case .failed(.refused(.query, .invalid("query"))):
-            "The node runs an earlier release that lacks this command: upgrade it, or use another --node."
-        case .failed(.unsupported(.keyQueries, _)), .failed(.timeIsDisputed):
+        case .failed(.timeIsDisputed):
             "Run toystore status to see the members."
         case .failed(.unavailable):
             "Run toystore status to see which members are missing, or require fewer replicas."
@@ -56,7 +54,7 @@ extension ClientFailure {
             "Store it in parts, or raise --max-value-size on the nodes."
         case .failed(.tooManySiblings):
             "toystore get --all shows the siblings and their context."
-        case .failed(.preconditionFailed), .failed(.invalid), .failed(.unsupported), .failed(.valueIsStructured),
+        case .failed(.preconditionFailed), .failed(.invalid), .failed(.valueIsStructured),
             .invalid:
             "See toystore help."
         case .failed(.storage), .failed(.full):
@@ -73,8 +71,6 @@ extension ClientFailure {
         switch self {
         case _ where outcome == .unknown:
             (.unknown, "Read the key with --strict before you repeat the command.")
-        case .failed(.unsupported(.atomicOperations, _)):
-            (.cannotServe, "Run toystore status to see the members.")
         case .failed(.unavailable):
             (.cannotServe, "Run toystore status to see which members are missing.")
         default:

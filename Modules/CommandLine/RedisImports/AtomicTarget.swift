@@ -74,7 +74,7 @@ final class AtomicTarget: RedisTarget {
         }
     }
 
-    private func target(of number: Int) throws -> AtomicDatabase { try links.database(destination ?? number) }
+    private func target(of number: Int) -> AtomicDatabase { links.database(destination ?? number) }
 
     private func hasKeys(_ number: Int) -> CommandFailure {
         CommandFailure(
@@ -92,7 +92,7 @@ final class AtomicTarget: RedisTarget {
 
     /// Without keys, it is for a database that the snapshot has lacked, and discards nothing.
     private func fill(_ number: Int, from keys: SnapshotKeys?) async throws {
-        let database: AtomicDatabase = try target(of: number)
+        let database: AtomicDatabase = target(of: number)
         let isInstalled: Bool = try await database.install(replacing: replaces && keys != nil) { draft in
             let empty = CopyRequest(.mergeKeys, in: database.number, copy: draft)
             var limits = try await database.offer(empty).mapError {
@@ -148,7 +148,7 @@ final class AtomicTarget: RedisTarget {
     /// Runs commands in one step. If that is refused, it finds those that are the reason by bisection.
     private func replay(_ commands: ArraySlice<[ByteBuffer]>, in number: Int) async throws {
         guard var request = replays[number] else { return }
-        let database: AtomicDatabase = try target(of: number)
+        let database: AtomicDatabase = target(of: number)
         for command in commands { request.bytes.writeStrings(command) }
         func halve() async throws {
             try await replay(commands.prefix(commands.count / 2), in: number)

@@ -6,8 +6,7 @@
 /// | 2 | length of the content |
 /// | … | content |
 ///
-/// Readers skip unknown tags, so a message can grow without a new protocol version. Releases before 0.2 reject bytes
-/// after a message, so extension fields are sent only to a receiver that has announced that it reads them.
+/// Readers skip unknown tags, so a message can grow without a new protocol version.
 public struct ExtensionTag: RawRepresentable, Hashable, Sendable {
     /// The byte that identifies the field.
     public let rawValue: UInt8

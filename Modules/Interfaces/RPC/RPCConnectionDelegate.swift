@@ -45,9 +45,6 @@ public struct RemoteEnd: Hashable, Sendable {
     public let features: ProtocolFeatures
     /// The remote address of the socket, for logs.
     public let address: String
-
-    /// Whether messages to it may have extension fields.
-    public var readsExtensions: Bool { features.contains(.extensions) }
 }
 
 extension RemoteEnd: CustomStringConvertible {

@@ -15,7 +15,6 @@ extension NodeLink {
             case .failure(.closed): throw unreachable(.closedHere)
             case .failure(.notConnected(let reason)): throw unreachable(reason)
             }
-            guard !question.isLocal || opened.features.contains(.localQuorums) else { throw .lacksLocalQuorums }
             // If the connection was open before, the node may only have restarted.
             let mayReconnect = opened.isReused && isFirst
             isFirst = false
@@ -43,11 +42,10 @@ extension NodeLink {
     private func call(
         _ question: Question, over opened: OpenConnection
     ) async throws(ClientFailure) -> Result<Frame, RPCFailure> {
-        let trace = await question.trace?.ifReadable(over: opened.connection)
         func encoded() -> ByteBuffer {
             var payload = ByteBuffer()
             question.encode(AttemptTerms(timeLeft: question.timeLeft, features: opened.features), &payload)
-            trace?.encodeField(into: &payload)
+            question.trace?.encodeField(into: &payload)
             return payload
         }
         var payload = encoded()

@@ -169,8 +169,7 @@ package final class NodeLink: Sendable {
         } catch {
             result = .failure(.notConnected(.transport(error.description)))
         }
-        // A connection that has ended already fails each request for that reason, and not for a missing feature.
-        let features: ProtocolFeatures = (try? await result.get().remote())?.features ?? .localQuorums
+        let features: ProtocolFeatures = (try? await result.get().remote())?.features ?? []
         let (waiters, isClosed) = state.withLock { state -> ([UInt64: Waiter], Bool) in
             if case .closed = state.phase { return ([:], true) }
             state.features = features

@@ -9,8 +9,6 @@ struct Question: Sendable {
     let deadline: Instant
     /// The trace context, which is appended to the request.
     var trace: TraceCarrier?
-    /// Whether the request names a local quorum, which a node of release 0.7 cannot decode.
-    var isLocal: Bool = false
     /// Writes the request for one attempt.
     let encode: @Sendable (AttemptTerms, inout ByteBuffer) -> Void
 

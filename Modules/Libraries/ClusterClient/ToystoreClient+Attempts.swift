@@ -25,7 +25,7 @@ extension ToystoreClient {
         if let delay, route.count > 1 {
             switch await race(attempts, of: question, hedgingAfter: delay) {
             case .success(let answer): return answer
-            case .failure(let failure): throw await explained(failure, of: question)
+            case .failure(let failure): throw failure
             }
         }
         var next = question.timeLeft > .zero ? attempts.next() : nil
@@ -35,7 +35,7 @@ extension ToystoreClient {
             case .failure(let failure): next = retry(question, after: failure, at: attempt.node, &attempts)
             }
         }
-        throw await explained(attempts.failure, of: question)
+        throw attempts.failure
     }
 
     /// Returns the time after which a request may be hedged, or `nil` if it never is. Without ``run()``, no probe shows

@@ -7,9 +7,7 @@ extension ToystoreClient: KeyValueStore {
     /// Performs a read. If its node fails or is slow, the read is sent to another one.
     public func perform(_ request: GetRequest) async throws(ClientFailure) -> ReadResult {
         try request.check()
-        let answer = try await send(
-            .get(request), as: .get, repetition: .harmless, isLocal: request.options.namesLocalQuorum,
-            by: deadline(of: request.options))
+        let answer = try await send(.get(request), as: .get, repetition: .harmless, by: deadline(of: request.options))
         // The node has removed expired values already. This host's clock may differ, so it is not consulted.
         switch answer.response {
         case .found(let object): return ReadResult(object, key: request.key, wall: 0)
@@ -30,8 +28,7 @@ extension ToystoreClient: KeyValueStore {
         }
         let answer = try await send(
             .put(request), as: request.content == .tombstone ? .delete : .put,
-            repetition: Repetition(of: request, policy: configuration.writeRetries),
-            isLocal: request.options.namesLocalQuorum, by: deadline)
+            repetition: Repetition(of: request, policy: configuration.writeRetries), by: deadline)
         guard case .written(let dot, _) = answer.response else { throw answer.malformed(.invalid("answer to a write")) }
         return WriteResult(dot, of: request)
     }
@@ -40,7 +37,9 @@ extension ToystoreClient: KeyValueStore {
     public func perform(_ request: AtomicRequest) async throws(AtomicFailure) -> AtomicResult {
         do throws(ClientFailure) {
             let command: AtomicCommand = try request.command()
-            let answer: Answer = try await send(command, isDelete: request.change == .delete)
+            let answer: Answer = try await send(
+                .atomic(command), as: request.change == .delete ? .delete : .put, repetition: .never,
+                by: deadline(after: command.timeout.map(Duration.nanoseconds)))
             guard let result = AtomicResult(answer.response?.answering(command.operation), to: command) else {
                 throw answer.malformed(.invalid("answer to an atomic operation"))
             }
@@ -50,28 +49,11 @@ extension ToystoreClient: KeyValueStore {
         }
     }
 
-    private func send(_ command: AtomicCommand, isDelete: Bool) async throws(ClientFailure) -> Answer {
-        do {
-            return try await send(
-                .atomic(command), as: isDelete ? .delete : .put, repetition: .never,
-                by: deadline(after: command.timeout.map(Duration.nanoseconds)))
-        } catch {
-            throw error == Self.rejectionByEarlierRelease ? Self.earlierRelease : error
-        }
-    }
-
-    /// What releases up to 0.3 respond to the encoding of an atomic operation.
-    private static let rejectionByEarlierRelease = ClientFailure.failed(
-        .invalid("a message of kind \(FrameKind.request.rawValue) was rejected: put is invalid"))
-    private static let earlierRelease = ClientFailure.failed(
-        .unsupported(.atomicOperations, "the node runs an earlier release that lacks them; upgrade all members"))
-
     /// Gets a page of keys. If the connection is lost, the request is sent again, to another node if necessary.
     public func perform(_ request: ListRequest) async throws(ClientFailure) -> KeyPage {
         try request.check()
         let answer = try await ask(
-            Question(kind: .query, deadline: deadline(of: request.options), isLocal: request.options.namesLocalQuorum) {
-                terms, payload in
+            Question(kind: .query, deadline: deadline(of: request.options)) { terms, payload in
                 var request = request
                 terms.apply(to: &request.options)
                 ClusterRequest.list(request).encode(into: &payload)
@@ -95,8 +77,7 @@ extension ToystoreClient: KeyValueStore {
     }
 
     private func send(
-        _ request: KeyRequest, as operation: ClientMetrics.Operation, repetition: Repetition, isLocal: Bool = false,
-        by deadline: Instant
+        _ request: KeyRequest, as operation: ClientMetrics.Operation, repetition: Repetition, by deadline: Instant
     ) async throws(ClientFailure) -> Answer {
         let start = Instant.now
         var isSuccess = false
@@ -105,7 +86,7 @@ extension ToystoreClient: KeyValueStore {
             try await ask(
                 Question(
                     kind: .request, target: .replicas(of: request.key), repetition: repetition, deadline: deadline,
-                    trace: trace, isLocal: isLocal
+                    trace: trace
                 ) { terms, payload in terms.applied(to: request).encode(into: &payload) })
         }
         isSuccess = true

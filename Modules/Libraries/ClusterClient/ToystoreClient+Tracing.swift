@@ -29,13 +29,6 @@ extension ToystoreClient {
     }
 }
 
-extension TraceCarrier {
-    /// Returns the carrier, or `nil` if the node of the connection is of a release that would reject it.
-    func ifReadable(over connection: RPCClientConnection) async -> TraceCarrier? {
-        await connection.remote()?.readsExtensions == true ? self : nil
-    }
-}
-
 extension ClientFailure {
     fileprivate var spanOutcome: SpanOutcome {
         switch self {

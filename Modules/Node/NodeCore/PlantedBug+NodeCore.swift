@@ -148,7 +148,7 @@ extension PlantedBug {
     package static var oneReplicaConfirmsHead: PlantedBug { PlantedBug() }
     /// A replica that sends another copy counts as if it had the reader's.
     package static var anyCopyConfirmsHead: PlantedBug { PlantedBug() }
-    /// The delete of a page leaves a tombstone, although all members can discard pages.
+    /// The delete of a page leaves a tombstone.
     package static var deadPageLeavesTombstone: PlantedBug { PlantedBug() }
     /// A key expires early although one of its values has no expiry.
     package static var lastingSiblingExpiresEarly: PlantedBug { PlantedBug() }

@@ -38,7 +38,7 @@ package enum PeerResponse: Equatable, Sendable {
     case stored(durable: Bool)
     /// The object was stored, but its write has not seen all that the copy knows.
     case storedButUnseen
-    /// The response to a coordinated write, and the coordinator's time; `nil` from an earlier release.
+    /// The response to a coordinated write, and the coordinator's time.
     case coordinated(KeyResponse, at: NodeTime?)
     /// The forwarded write arrived after the end of its lease; nothing was done. With the coordinator's time.
     case tooLate(NodeTime)

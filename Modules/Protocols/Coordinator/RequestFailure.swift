@@ -12,14 +12,6 @@ public enum RequestFailure: Error, Hashable, Sendable {
         case unknown
     }
 
-    /// What a member of an earlier release can lack.
-    public enum Feature: Hashable, Sendable, CaseIterable {
-        /// Conditions, increments and programs that are atomic.
-        case atomicOperations
-        /// Listings in the order of the keys, and feeds of changes.
-        case keyQueries
-    }
-
     /// Too few replicas can be reached: how many are needed, how many are available, and which are missing. If the
     /// outcome is unknown, the available ones are those that have acknowledged the write.
     case unavailable(required: Int, available: Int, missing: [MissingMember], outcome: Outcome)
@@ -41,8 +33,6 @@ public enum RequestFailure: Error, Hashable, Sendable {
     case storage(String, outcome: Outcome)
     /// The caller's token does not allow the request, or is not valid any more, for this reason.
     case denied(String)
-    /// The cluster does not have a feature until all members are upgraded. The reason names those that lack it.
-    case unsupported(Feature, String)
     /// An atomic operation would set an expiry while the members' clocks disagree.
     case timeIsDisputed
     /// An atomic operation needs the bytes of a value, but the key has a collection of the Redis port.
@@ -57,7 +47,7 @@ public enum RequestFailure: Error, Hashable, Sendable {
         case .unavailable(_, _, _, let outcome), .timeout(_, _, _, let outcome), .storage(_, let outcome),
             .full(_, let outcome):
             outcome
-        case .unattainable, .busy, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied, .unsupported,
+        case .unattainable, .busy, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied,
             .timeIsDisputed, .valueIsStructured:
             .notApplied
         }
@@ -104,10 +94,6 @@ extension RequestFailure: CustomStringConvertible {
         // These texts also travel on the wire, and clients of release 0.8 recognize the failures by them.
         case .denied(let reason):
             "denied: " + reason
-        case .unsupported(.atomicOperations, let reason):
-            "atomic operations: " + reason
-        case .unsupported(.keyQueries, let reason):
-            "ordered listings and feeds: " + reason
         case .timeIsDisputed:
             "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the "
                 + "wrong clock, or start the members that are down (toystore status names them)"

@@ -53,9 +53,6 @@ public struct RequestOptions: Hashable, Sendable {
 }
 
 extension RequestOptions {
-    /// Whether R or W is a local quorum.
-    package var namesLocalQuorum: Bool { readsLocally || writesLocally }
-
     /// Creates the options of the read that prepares a write. It stays within the site if the write does.
     package init(readBefore write: RequestOptions) {
         self.init(read: write.read ?? (write.writesLocally ? .local : nil), sloppy: write.sloppy)

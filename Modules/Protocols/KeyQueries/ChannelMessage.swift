@@ -4,7 +4,7 @@ import WireFormat
 
 /// A message that a Redis client has published. No node stores it.
 package struct ChannelMessage: Equatable, Sendable {
-    /// Who gets a message. Any other than `shared` needs the capability for groups.
+    /// Who gets a message.
     package enum Audience: UInt8, Sendable {
         /// The subscribers at the Redis port that shares its keys with the other interfaces.
         case shared = 0

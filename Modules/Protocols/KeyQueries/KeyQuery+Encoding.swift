@@ -86,7 +86,7 @@ extension QueryAnswer {
             buffer.writePrefixed(reason)
         case .failed(let failure):
             buffer.writeInteger(Tag.failed.rawValue)
-            failure.encode(into: &buffer, isExtended: true)
+            failure.encode(into: &buffer)
         case .key:
             break
         }

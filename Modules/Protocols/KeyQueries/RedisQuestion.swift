@@ -17,7 +17,7 @@ package enum RedisQuestion: Equatable, Sendable {
     case flushScripts
     /// The lines of `CLIENT LIST`.
     case clients
-    /// The member's atomic Redis port, and whether it can serve. It needs the capability `sentinels`.
+    /// The member's atomic Redis port, and whether it can serve.
     case candidate
     /// One of the others, for the atomic Redis port.
     indirect case atomic(RedisQuestion)

@@ -22,20 +22,14 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
 
     /// The initiator asks for the acceptor's state, and may be answered before the acceptor has joined its cluster.
     public static let inquiry = ProtocolFeatures(rawValue: 1)
-    /// This end reads extension fields after messages (`ExtensionTag`), and skips unknown ones.
+    /// This end reads extension fields after messages (`ExtensionTag`), and skips unknown ones. Nodes send them to
+    /// any remote end, but those of release 0.8 only to one that announces this.
     public static let extensions = ProtocolFeatures(rawValue: 2)
-    /// This end is a node that reads objects with a register: the capability `atomicOperations`, before any record of
-    /// the node is known.
-    package static let registers = ProtocolFeatures(rawValue: 4)
     /// The initiator has a secret, and is in plaintext only because the acceptor did not answer TLS a moment ago.
     package static let prefersTLS = ProtocolFeatures(rawValue: 8)
-    /// This end reads the flag of the same name in replies.
-    package static let congestion: ProtocolFeatures = ProtocolFeatures(rawValue: 16)
     /// This end reads a last reply with the ID ``FrameHeader/farewellID``.
     package static let farewell: ProtocolFeatures = ProtocolFeatures(rawValue: 32)
-    /// This end is a node with the capability `groups`, before any record of the node is known.
-    package static let groups: ProtocolFeatures = ProtocolFeatures(rawValue: 64)
-    /// This end knows the encoding of a local quorum.
+    /// This end knows the encoding of a local quorum. A node without it is older than release 0.8.
     package static let localQuorums: ProtocolFeatures = ProtocolFeatures(rawValue: 256)
     /// The node has `--read local`. A client that announces it learns so from the common features.
     package static let readsLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 512)
@@ -43,6 +37,8 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     package static let writesLocally: ProtocolFeatures = ProtocolFeatures(rawValue: 1024)
     /// This end reads frames of a node up to ``FrameHeader/nodeLengthLimit``.
     package static let largeFrames: ProtocolFeatures = ProtocolFeatures(rawValue: 4096)
+    /// What every peer can do, so that nothing here asks for it. A node of release 0.8 expects it of its peers.
+    package static let retired: ProtocolFeatures = ProtocolFeatures(rawValue: 4 | 16 | 64)
 }
 
 /// The first frame on a connection, in which the initiator introduces itself.

@@ -14,102 +14,25 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 
     // A bit keeps its meaning for good, because members announce it.
 
-    /// Skips fields that it does not know at the end of a message (`ExtensionTag`).
-    package static let extensionFields = Self(rawValue: 1 << 0)
-    /// Keeps to the lease of a forwarded write, and reports the dots that a write has not seen.
-    package static let leases = Self(rawValue: 1 << 1)
-    /// Leaves out of a pull what the requesting node has already.
-    package static let knownEntries = Self(rawValue: 1 << 2)
-    /// Leaves on request, and reads the weights, zones, admissions and replacements that operators have chosen.
-    package static let directives = Self(rawValue: 1 << 3)
     /// Keeps the loads of members with unequal weights near their shares.
     package static let balancedWeights = Self(rawValue: 1 << 4)
-    /// Compares its copies with those of other owners, and takes operators' commands about repair and reaping.
-    package static let antiEntropy = Self(rawValue: 1 << 5)
-    /// Takes part in rounds of reaping.
-    package static let reaping = Self(rawValue: 1 << 6)
-    /// Scans its keys for a listing.
-    package static let listing = Self(rawValue: 1 << 7)
-    /// Describes its copy of a key for an operator.
-    package static let explanation = Self(rawValue: 1 << 8)
-    /// Sends partitions in the order of its log.
-    package static let bulkCopy = Self(rawValue: 1 << 9)
-    /// Answers an offer that has only a digest.
-    package static let offerDigests = Self(rawValue: 1 << 10)
-    /// Reads objects with a register, and takes part in atomic operations.
-    package static let atomicOperations = Self(rawValue: 1 << 11)
-    /// Runs atomic operations that are programs.
-    package static let programs = Self(rawValue: 1 << 12)
-    /// Scans its keys in their order, and reads its log for feeds.
-    package static let keyQueries: Self = Self(rawValue: 1 << 13)
-    /// Passes messages on to its subscribers at the Redis port.
-    package static let channels: Self = Self(rawValue: 1 << 14)
-    /// Tells other members about the subscribers of its Redis port, and its host name.
-    package static let redisPolls: Self = Self(rawValue: 1 << 15)
-    /// Reads the grants that are limited to Redis's database 0.
-    package static let databaseGrants: Self = Self(rawValue: 1 << 16)
-    /// Places and stores the heads and pages of groups, and runs their programs.
-    package static let groups: Self = Self(rawValue: 1 << 17)
-    /// Runs the programs of tables, and reads their grants and keys.
-    package static let tables: Self = Self(rawValue: 1 << 18)
-    /// Takes several reads in one frame.
-    package static let readBundles: Self = Self(rawValue: 1 << 19)
-    /// Fills a table out of sight, and installs it in one step.
-    package static let tableDrafts: Self = Self(rawValue: 1 << 20)
-    /// Tells first attempts from retries, and keeps receipts and the outputs of steps within their budgets.
-    package static let countedAttempts: Self = Self(rawValue: 1 << 21)
-    /// Reads the grants that are limited to some channels.
-    package static let channelGrants: Self = Self(rawValue: 1 << 22)
-    /// Tells Sentinels whether it can serve its atomic Redis port.
-    package static let sentinels: Self = Self(rawValue: 1 << 23)
-    /// Removes a dead page of a group without a tombstone, if its coordinator says so, and reads loss marks.
-    package static let pageDiscards: Self = Self(rawValue: 1 << 24)
-    /// Takes programs and outputs of atomic databases above 16 MiB, and waits for a long command.
-    package static let largeSteps: Self = Self(rawValue: 1 << 25)
-    /// Reads tables with another number of shards than 64.
-    package static let tableShards: Self = Self(rawValue: 1 << 26)
-    /// Reads the steps with which writes of tables share their commits.
-    package static let sharedCommits: Self = Self(rawValue: 1 << 27)
-    /// Reads heads of format 2, and takes part in snapshots, the archive and a standby.
-    package static let snapshots: Self = Self(rawValue: 1 << 28)
-    /// Keeps the streams of tables, and reads their encryption settings.
-    package static let streams: Self = Self(rawValue: 1 << 29)
     /// Stores its data on disks that its operator has declared encrypted. A setting adds it, and not the build.
     package static let encryptedDisks: Self = Self(rawValue: 1 << 30)
-    /// Keeps a standby's record of format 2, and orders a point of the archive for any client.
-    package static let archiveHealth: Self = Self(rawValue: 1 << 31)
-    /// Keeps the creators of triggers, measures their lag, and trims the logs of streams on request.
-    package static let triggerHealth: Self = Self(rawValue: 1 << 32)
     /// Can balance the shards of tables.
     package static let balancedTables: Self = Self(rawValue: 1 << 33)
     /// Belongs to a cluster that has chosen to (``Membership/choosesBalancedTables``). The build does not add it.
     package static let choiceOfBalancedTables: Self = Self(rawValue: 1 << 34)
     // No build may announce bit 35. While all members do, those of release 0.7 coordinate puts in place of their first
     // owners, which can lose writes.
-    /// Announces when it begins or ceases to be far, and puts far members last.
-    package static let farMembers: Self = Self(rawValue: 1 << 36)
-    /// Takes any object that a store can hold from a restore or a follower, whatever the limits of its clients are.
-    package static let largeRestores: Self = Self(rawValue: 1 << 37)
     /// Holds back concurrent removals that together give up most copies of a partition.
     package static let guardedQuorums: Self = Self(rawValue: 1 << 38)
-    /// Reads the partitions that a removal has given up, and takes an absent group in these for lost.
-    package static let lossRecords: Self = Self(rawValue: 1 << 39)
-    /// Serves and coordinates requests with local quorums, and claims a partition only with the writes of its site.
-    package static let localQuorums: Self = Self(rawValue: 1 << 40)
 
-    /// What release 0.2 and all later ones imply.
-    package static let sinceRelease2: Self = [.extensionFields, .leases, .knownEntries, .directives]
-    /// What release 0.3 and all later ones imply in addition.
-    package static let sinceRelease3: Self = [
-        .balancedWeights, .antiEntropy, .reaping, .listing, .explanation, .bulkCopy, .offerDigests,
-    ]
+    /// The other bits up to 40. Every peer has them, so nothing here asks for them. But a member of release 0.8
+    /// switches a feature off unless all members announce its bit.
+    private static let retired: Self = Self(rawValue: 0x1b1_bfff_ffef)
+
     /// What this build can do. A new capability is added here, and not to what a release implies.
-    package static let own: Self = [
-        .sinceRelease2, .sinceRelease3, .atomicOperations, .programs, .keyQueries, .channels, .redisPolls,
-        .databaseGrants, .groups, .tables, .readBundles, .tableDrafts, .countedAttempts, .channelGrants, .sentinels,
-        .pageDiscards, .largeSteps, .tableShards, .sharedCommits, .snapshots, .streams, .archiveHealth,
-        .triggerHealth, .balancedTables, .farMembers, .largeRestores, .guardedQuorums, .lossRecords, .localQuorums,
-    ]
+    package static let own: Self = [.retired, .balancedWeights, .balancedTables, .guardedQuorums]
 }
 
 extension Capabilities {
@@ -149,21 +72,20 @@ extension Capabilities {
     /// Returns why a feature that needs these capabilities at some members is refused, in a sentence that names those
     /// to upgrade; `nil` if all of them have the capabilities. Members that have left or were removed do not count.
     package func refusal(by members: some Sequence<Member>) -> String? {
-        Self.refusal(naming: members.filter { $0.effectiveState.isInRing && !$0.supports(self) }.map(\.name))
-    }
-
-    /// Returns the same sentence for the members with these names.
-    package static func refusal(naming members: [String]) -> String? {
-        let names: [String] = members.sorted()
+        let names: [String] = members.filter { $0.effectiveState.isInRing && !$0.supports(self) }.map(\.name).sorted()
         guard !names.isEmpty else { return nil }
         return names.count == 1
             ? "\(names[0]) runs a release that does not support this: upgrade it first"
             : "\(names.joined(separator: ", ")) run releases that do not support this: upgrade them first"
     }
 
+    /// Release 0.2 implies the bits 0 to 3, and all later ones the bits 0 to 10. Stored records rely on that.
     private static func implied(by version: String) -> Self {
-        guard Release.readsExtensions(version) else { return [] }
-        return Release.comparesCopies(version) ? [.sinceRelease2, .sinceRelease3] : .sinceRelease2
+        let numbers = version.split(separator: "-", maxSplits: 1).first?.split(separator: ".").map { Int($0) } ?? []
+        guard numbers.count == 3, let major = numbers[0], let minor = numbers[1], major > 0 || minor >= 2 else {
+            return []
+        }
+        return Self(rawValue: major > 0 || minor >= 3 ? 0x7ff : 0xf)
     }
 }
 
@@ -171,11 +93,10 @@ extension Member {
     /// What the member can do.
     package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
 
-    /// The member's release, as operators see it. Release 0.4 reports the version of 0.3, with further capabilities.
+    /// The member's release, as operators see it. A record of release 0.4 has the version of 0.3, and the bits 11 to 14.
     package var release: String {
         let reported: String = String(softwareVersion.prefix { $0 != "+" })
-        return reported == "0.3.0" && supports([.atomicOperations, .programs, .keyQueries, .channels])
-            ? "0.4.0" : reported
+        return reported == "0.3.0" && supports(Capabilities(rawValue: 0x7800)) ? "0.4.0" : reported
     }
 
     /// Returns whether the member has all of some capabilities.

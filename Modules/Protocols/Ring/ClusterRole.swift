@@ -12,7 +12,7 @@ extension Membership {
     /// The latest role that any record names. O(members).
     package var role: ClusterRole { records.reduce(.ordinary) { max($0, $1.directive.role) } }
 
-    /// Moves the cluster to a role, unless it has that or a later one. All members need the capability `snapshots`.
+    /// Moves the cluster to a role, unless it has that or a later one.
     ///
     /// Each record gets the role, and so does each member that joins. So it outlasts the records that are dropped.
     package mutating func advance(to next: ClusterRole) {

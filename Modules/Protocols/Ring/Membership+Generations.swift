@@ -47,7 +47,7 @@ extension Membership {
     var horizon: UInt16 { max(generation, 1) - 1 }
 
     private var nextGeneration: UInt16 {
-        guard oldMember() == nil, generation < .max - 1 else { return generation }
+        guard generation < .max - 1 else { return generation }
         // Without room, no node could join to end this generation and the next.
         if isFull { return generation + 2 }
         let isOver =

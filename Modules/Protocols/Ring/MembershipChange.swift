@@ -43,8 +43,6 @@ public enum MembershipChange: Hashable, Sendable {
         case notJoining
         /// The replacement takes the place of a third member.
         case replacesAnother
-        /// This member runs a release that cannot leave, or cannot read the record that the change results in.
-        case oldRelease(NodeID)
         /// The member is leaving, and owns nothing that another weight or zone could change.
         case leaving
         /// The member does not wait to be admitted.
@@ -94,18 +92,14 @@ extension Membership {
         guard let record = self[change.member], record.effectiveState.isInRing else { return .notAMember }
         if record.directive.kind == .remove, change != .remove(record.id) { return .beingRemoved }
         switch change {
-        case .leave(let id): return record.supports(.directives) ? nil : .oldRelease(id)
-        case .setWeight, .setZone: return record.effectiveState == .leaving ? .leaving : oldRelease()
-        case .admit: return record.effectiveState == .waiting ? oldRelease() : .notWaiting
-        case .stay, .remove: return nil
-        case .replace(_, let replacement, let isAlive):
-            return refusal(ofReplacing: record, with: replacement, isAlive: isAlive)
+        case .setWeight, .setZone: return record.effectiveState == .leaving ? .leaving : nil
+        case .admit: return record.effectiveState == .waiting ? nil : .notWaiting
+        case .leave, .stay, .remove: return nil
+        case .replace(_, let replacement, _): return refusal(ofReplacing: record, with: replacement)
         }
     }
 
-    private func refusal(
-        ofReplacing record: Member, with replacement: NodeID, isAlive: Bool
-    ) -> MembershipChange.Refusal? {
+    private func refusal(ofReplacing record: Member, with replacement: NodeID) -> MembershipChange.Refusal? {
         let id = record.id
         let state = self[replacement]?.effectiveState
         // An operator may repeat the replacement, such as when the replaced member fails before it has left.
@@ -114,19 +108,7 @@ extension Membership {
         for other in records where other.id != id {
             if other.directive.replacement == replacement { return .replacesAnother }
         }
-        // A failed member does not have to read its own removal.
-        return oldRelease(except: isAlive ? nil : id)
-    }
-
-    /// Returns the refusal of a change whose result a member cannot read, if there is one.
-    private func oldRelease(except exception: NodeID? = nil) -> MembershipChange.Refusal? {
-        oldMember(except: exception).map { .oldRelease($0.id) }
-    }
-
-    /// Returns a member in the ring that runs a release before 0.2, or `nil` if there is none. It cannot read records
-    /// of members that wait, or with weights, zones and replacements that operators have chosen.
-    public func oldMember(except exception: NodeID? = nil) -> Member? {
-        records.first { $0.effectiveState.isInRing && !$0.supports(.directives) && $0.id != exception }
+        return nil
     }
 }
 

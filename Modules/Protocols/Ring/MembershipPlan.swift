@@ -117,22 +117,17 @@ public struct MembershipPlan: Hashable, Sendable {
         risks[.smallerSite] = smallerSites.map(\.owners.lowerBound).min()
         let losingQuorum: Int = Self.countLosingQuorum(from: before, to: after) { after.replicas(of: $0).holderCount }
 
-        if membership.oldMember() == nil {
-            let isRestored = before.missingCounts.allSatisfy { $0 == 0 }
-            let owners: Int = Int(Safeguard(keeping: before).members)
-            let holders: Int? = losingQuorum == 0 ? owners - owners / 2 : nil
-            for member in departures {
-                let safeguard = Self.safeguard(
-                    of: member, before: membership[member.id] ?? member, remaining: remaining, holders: holders,
-                    losesLastCopy: risks[.lastCopy] != nil, isRestored: isRestored)
-                changed.direct(member.id) { $0.with(safeguard) }
-            }
-            if risks[.lastCopy] != nil { changed.noteLoss(from: before, to: after) }
-            Self.notePredecessors(of: changes, to: membership, in: &changed)
-        } else {
-            // That member could not read a safeguard.
-            changed = unguarded
+        let isRestored = before.missingCounts.allSatisfy { $0 == 0 }
+        let owners: Int = Int(Safeguard(keeping: before).members)
+        let holders: Int? = losingQuorum == 0 ? owners - owners / 2 : nil
+        for member in departures {
+            let safeguard = Self.safeguard(
+                of: member, before: membership[member.id] ?? member, remaining: remaining, holders: holders,
+                losesLastCopy: risks[.lastCopy] != nil, isRestored: isRestored)
+            changed.direct(member.id) { $0.with(safeguard) }
         }
+        if risks[.lastCopy] != nil { changed.noteLoss(from: before, to: after) }
+        Self.notePredecessors(of: changes, to: membership, in: &changed)
         token = PlanToken(changes: changes, basis: Self.basis(of: membership), balancesTables: chooser != nil)
         moves = Self.moves(from: before, to: HashRing(changed, configuration: configuration, after: after))
         leastCopies = copies.min() ?? 0

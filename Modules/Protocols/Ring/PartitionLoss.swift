@@ -51,11 +51,9 @@ extension Membership {
         }
     }
 
-    /// Notes what a plan gives up, in the records of the members that it takes out of the ring. A member of release 0.7
-    /// could not read that.
+    /// Notes what a plan gives up, in the records of the members that it takes out of the ring.
     mutating func noteLoss(from before: HashRing, to after: HashRing) {
         if PlantedBug.lostPartitionsAreForgotten.isPlanted { return }
-        guard Capabilities.lossRecords.refusal(by: after.members) == nil else { return }
         for member in before.members where after.index(of: member.id) == nil {
             let lost: PartitionSet = member.holdings.filtered {
                 Int($0.index) < after.configuration.partitions && after.replicas(of: $0).holderCount == 0

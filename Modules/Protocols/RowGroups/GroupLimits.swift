@@ -3,9 +3,9 @@ package struct GroupLimits: Sendable {
     package static let nameBytes: Int = 3 << 10
     package static let keyBytes: Int = 8 << 10
     package static let valueBytes: Int = 2 << 20
-    /// The size of a program, and of its output, that all releases take.
+    /// The size of a program, and of its output, in a group that is not a database.
     package static let messageBytes: Int = 16 << 20
-    /// The same for members with the capability `largeSteps`.
+    /// The most that a database allows.
     package static let largestMessageBytes: Int = 144 << 20
     /// The requests for one group that a sender or a runner has at a time.
     static let requests: Int = 16_384

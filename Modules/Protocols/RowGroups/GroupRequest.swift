@@ -20,8 +20,7 @@ package struct GroupRequest: Equatable, Sendable {
     /// How long the request may take besides that.
     package var timeout: Duration
     package let outlasts: Endurance
-    /// Whether it waits for a batch that has another reason, up to ``longestDeferral``. All members must have the
-    /// capability `sharedCommits`.
+    /// Whether it waits for a batch that has another reason, up to ``longestDeferral``.
     package var isDeferred: Bool = false
     /// Whether any owner of the group may answer it, if it writes nothing. It can then pass requests that its node has
     /// sent earlier, and that have no outcome yet.

@@ -58,10 +58,10 @@ package struct AccessLedger: Hashable, Sendable {
     /// Whether the ledger is over one of its limits. Concurrent changes at several members can take it there.
     var isOverLimit: Bool { tokensByID.count > Self.tokenLimit || revoked.count > Self.revocationLimit }
 
-    /// Whether only a member with the capability `tables` can read it.
+    /// Whether it has access keys or grants for tables, which need format 2 of its file.
     package var needsTables: Bool { !keys.isEmpty || tokensByID.values.contains(where: \.grants.namesTables) }
 
-    /// Whether only a member with the capability `channelGrants` can read it.
+    /// Whether it has grants for channels, which need format 3.
     package var needsChannelGrants: Bool { tokensByID.values.contains(where: \.grants.namesChannels) }
 
     package subscript(id: AccessTokenID) -> AccessToken? { tokensByID[id] }

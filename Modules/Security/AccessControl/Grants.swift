@@ -35,9 +35,6 @@ package struct Grants: Hashable, Sendable {
         self.isAdministrator = isAdministrator
     }
 
-    /// Whether a grant is limited to database 0 by more than its prefix, which release 0.4 cannot read.
-    package var omitsOtherDatabases: Bool { (read + write).contains(where: \.omitsOtherDatabases) }
-
     /// Returns whether a key may be read.
     package func allowsReading(_ key: ByteBuffer) -> Bool { isAdministrator || read.contains { $0.contains(key) } }
 

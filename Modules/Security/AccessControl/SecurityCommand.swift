@@ -35,25 +35,6 @@ package enum SecurityCommand: Hashable, Sendable {
         }
     }
 
-    /// Whether all members must have the capability `tables`. Another one could not read the ledger any more.
-    package var needsTables: Bool {
-        switch self {
-        case .create(let token): token.grants.namesTables
-        case .createSigner: true
-        case .restore(let ledger): ledger.needsTables
-        case .report, .revoke, .require: false
-        }
-    }
-
-    /// Whether all members must have the capability `channelGrants`, for the same reason.
-    package var needsChannelGrants: Bool {
-        if case .restore(let ledger) = self {
-            ledger.needsChannelGrants
-        } else {
-            createdToken?.grants.namesChannels == true
-        }
-    }
-
     /// Returns what the command adds to a ledger, which has the ledgers of the members that have answered a survey.
     func addition(to ledger: AccessLedger, after survey: SecuritySurvey, with keyring: Keyring = .empty) throws(Refusal)
         -> AccessLedger

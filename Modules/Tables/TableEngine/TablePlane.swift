@@ -52,12 +52,6 @@ package final class TablePlane: StateMachine {
 
     package var nextDeadline: Instant? { calls.nextDeadline }
 
-    /// The driver keeps this up to date with the membership.
-    package var capabilities: TableCapabilities {
-        get { calls.capabilities }
-        set { calls.capabilities = newValue }
-    }
-
     /// Notes the size of the replies that the node's clients have not read, which leaves less room for outputs.
     package func note(unreadBytes: Int) { calls.outputs.unreadBytes = unreadBytes }
 

@@ -42,7 +42,7 @@ extension SpanOutcome {
             case .tooManySiblings: .error("too-many-siblings")
             // This is the answer to the client's question, and nothing has gone wrong.
             case .preconditionFailed: .success("precondition-failed")
-            case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: .error("invalid")
+            case .invalid, .denied, .timeIsDisputed, .valueIsStructured: .error("invalid")
             case .storage, .full: .error("storage")
             }
         switch failure {

@@ -26,7 +26,7 @@ package enum LoadFailureKind: String, CaseIterable, Codable, Sendable {
             case .timeout: .timeout
             case .busy: .busy
             case .storage, .full: .storage
-            case .unattainable, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied, .unsupported,
+            case .unattainable, .tooLarge, .tooManySiblings, .preconditionFailed, .invalid, .denied,
                 .timeIsDisputed, .valueIsStructured:
                 .refused
             }

@@ -33,7 +33,7 @@ struct Races {
         racing.races.isSparse = !isHealthy && generator.chance(1, in: 2)
         if racing.races.isSparse || !isHealthy && generator.chance(1, in: 2) { racing.read = .one }
         load = racing
-        (cluster.earlierReleases, cluster.remoteness, cluster.packetDelay.spread) = (0, [], 400_000)
+        (cluster.remoteness, cluster.packetDelay.spread) = ([], 400_000)
         guard isHealthy else { return }
         // A store with a short queue refuses requests in a burst, and short generations interrupt them.
         (cluster.storeLimits, cluster.reaping.generationTime) = (nil, ReapConfiguration().generationTime)

@@ -106,12 +106,6 @@ extension Simulation {
         )
     }
 
-    /// Causes the faults that only runs with atomic operations have. Call it once a second.
-    func disturb(_ atomic: AtomicClients) {
-        upgradeSomeHost(atomic)
-        provokeDuel(atomic)
-    }
-
     /// Handles an event if it is for the clients of atomic operations, and returns whether it was.
     func handle(_ event: ClientEvent, for atomic: AtomicClients) throws(Violation) -> Bool {
         switch event {
@@ -140,20 +134,11 @@ extension Simulation {
         }
         checker.endOfPlainWrites = min(checker.endOfPlainWrites, losses.firstLoss, losses.firstLapse)
         if injector.options[.clock] > 0 { (checker.tolerance, checker.endOfPlainWrites) = (nil, 0) }
-        if !rules.hasOneRelease { checker.endOfPlainWrites = 0 }
-    }
-
-    /// Sometimes restarts a node of an earlier release, because all atomic operations are refused until none is left.
-    private func upgradeSomeHost(_ atomic: AtomicClients) {
-        guard !injector.isOver, !injector.options.kinds.isEmpty,
-            let host = world.hosts.first(where: \.isEarlierRelease), atomic.generator.chance(1, in: 3)
-        else { return }
-        world.end(host, by: .kill)
     }
 
     /// Sometimes cuts the first owner of a key off from some nodes, which then choose another coordinator. Both
-    /// coordinators still reach the last owner.
-    private func provokeDuel(_ atomic: AtomicClients) {
+    /// coordinators still reach the last owner. Call it once a second.
+    func provokeDuel(_ atomic: AtomicClients) {
         guard !injector.isOver, !injector.isResting, injector.options[.partition] + injector.options[.clogging] > 0,
             atomic.generator.chance(1, in: atomic.duelRarity * UInt64(workload.slowdown)), let ring = world.mergedRing
         else { return }
@@ -179,7 +164,6 @@ extension Simulation {
     func finishAtomicKeys() throws(Violation) {
         guard let atomic else { return }
         try checkAtomicCalls()
-        guard !world.hosts.contains(where: { $0.node != nil && $0.isEarlierRelease }) else { return }
         for (index, key) in atomic.workload.keys.enumerated() {
             let change: AtomicOperation.Change = key.model == .counter ? .increment(1) : .delete
             let operation = AtomicOperation(change, returning: change == .delete ? .oldValue : .result)
@@ -212,7 +196,7 @@ extension Simulation {
         guard let atomic else { return }
         // A store with a short queue refuses requests in a burst, and short generations interrupt them.
         atomic.checker.isHealthy =
-            injector.options.kinds.isEmpty && rules.hasOneRelease && world.options.storeLimits == nil
+            injector.options.kinds.isEmpty && world.options.storeLimits == nil
             && (!options.isReaping || world.options.hasLongGenerations)
         for key in atomic.workload.keys {
             try endRun(

@@ -87,7 +87,7 @@ extension Simulation {
         guard let ring = world.mergedRing else { return nil }
         if let violation = ClusterChecker(world: world).checkMembership()
             ?? world.evidence.changes.check(
-                world.hosts, hasSafeguards: rules.hasOneRelease, hasLostDisk: injector.hasLostDisk)
+                world.hosts, hasLostDisk: injector.hasLostDisk)
         {
             return violation
         }

@@ -27,7 +27,6 @@ extension Simulation {
         cluster.drawBatches(seed: run.seed)
         cluster.drawTaskTimes(seed: run.seed)
         cluster.drawMaintenance(seed: run.seed)
-        cluster.drawReleases(seed: run.seed, nodes: run.nodes)
         cluster.drawPlacement(seed: run.seed)
         // No client reads pages in the end, so only anti-entropy makes their copies equal.
         cluster.drawRepair(seed: run.seed, isNeeded: run.hasGroups)
@@ -48,7 +47,7 @@ extension Simulation {
     static func describe(_ cluster: WorldOptions, _ load: WorkloadOptions) -> String {
         "partitions \(cluster.ring.partitions), zones \(cluster.zones), shards \(cluster.shards), "
             + (cluster.sites?.home.map { "local quorums at site \($0), " } ?? "")
-            + "bulk copies \(cluster.bulkBatches > 0 ? "on" : "off"), earlier releases \(cluster.earlierReleases), "
+            + "bulk copies \(cluster.bulkBatches > 0 ? "on" : "off"), "
             + "durability \(cluster.durability == .sync ? "sync" : "interval (kills in place of power cuts)"), "
             + "clients \(load.clients), R \(load.read), W \(load.write)"
     }
@@ -58,7 +57,7 @@ extension Simulation {
         of cluster: WorldOptions, seed: UInt64, using generator: inout SeededGenerator
     ) -> WorkloadOptions {
         var load = WorkloadOptions()
-        load.endsLateWrites = cluster.earlierReleases == 0
+        load.endsLateWrites = true
         load.hash = cluster.ring.hash
         load.isDurable = cluster.durability == .sync
         load.clients = 4 + Int(generator.below(9))
@@ -170,18 +169,10 @@ extension WorldOptions {
         if pace.chance(1, in: 2) { reaping.generationTime = .seconds(3) }
     }
 
-    /// Draws how many nodes begin with an earlier release.
-    fileprivate mutating func drawReleases(seed: UInt64, nodes: Int) {
-        var releases = SeededGenerator(seed: seed ^ 0x0_1d)
-        if releases.chance(1, in: 8) {
-            earlierReleases = 1 + Int(releases.below(UInt64(max(nodes, 1))))
-        }
-    }
-
-    /// Draws the hash function, which earlier releases do not have, the maximum number of hints, and the placement.
+    /// Draws the hash function, the maximum number of hints, and the placement.
     fileprivate mutating func drawPlacement(seed: UInt64) {
         var placement = SeededGenerator(seed: seed ^ 0x3d5_4a54)
-        if earlierReleases == 0, placement.chance(1, in: 8) {
+        if placement.chance(1, in: 8) {
             ring = ring.with(hash: .md5)
         }
         if placement.chance(1, in: 4) { hintLimit = Int(placement.below(21)) }

@@ -124,7 +124,7 @@ extension Simulation {
 
     /// Does what is due once a second: an operator's rounds, the regular checks, compaction, and very late messages.
     private func tick() throws(Violation) {
-        if let atomic { disturb(atomic) }
+        if let atomic { provokeDuel(atomic) }
         if !injector.isOver { races?.tick(in: world) }
         supervise()
         if !injector.isResting {

@@ -69,9 +69,9 @@ extension Simulation {
             page.keys, against: candidates.sorted { $0.token.value < $1.token.value }, limit: request.limit)
     }
 
-    /// Checks that keys could be listed after the faults. Earlier releases and damaged stores may prevent that.
+    /// Checks that keys could be listed after the faults. Damaged stores may prevent that.
     func checkListingGoodput() -> Violation? {
-        guard options.isListing, rules.hasOneRelease, rules.allCopiesCount,
+        guard options.isListing, rules.allCopiesCount,
             listing.lastSuccess < faultsEnded
         else { return nil }
         return Violation(.goodput, "no page of keys was listed after the faults")

@@ -80,7 +80,7 @@ extension Simulation {
     func reapAll() throws(Violation) {
         // These delay reaping by design. A damaged disk may keep strays.
         let isBlocked = world.hosts.contains { host in
-            host.node.map { host.isEarlierRelease || !$0.reader.isComplete || $0.reader.damagedRecords > 0 } ?? false
+            host.node.map { !$0.reader.isComplete || $0.reader.damagedRecords > 0 } ?? false
         }
         isReapingBlocked = options.isReaping && isBlocked
         if options.isReaping, !isBlocked {

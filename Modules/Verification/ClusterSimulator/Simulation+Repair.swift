@@ -11,9 +11,7 @@ import WireFormat
 
 /// The phases of a run that test anti-entropy.
 extension Simulation {
-    private var isRepairing: Bool {
-        world.options.repair.period != nil && !world.hosts.contains { $0.node != nil && $0.isEarlierRelease }
-    }
+    private var isRepairing: Bool { world.options.repair.period != nil }
 
     /// Waits until the owners agree, without a request or a command. A key that one comparison changes is left out of
     /// those that run at the same time, so this may take several rounds.

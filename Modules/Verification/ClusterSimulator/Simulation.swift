@@ -103,7 +103,6 @@ public final class Simulation {
         // Each node that cannot reach the others accepts up to the limit, and two nodes may join.
         answers.siblingLimit = min(answers.siblingLimit, cluster.siblingLimit * (nodes + 2))
         sampler = generator.split()
-        answers.plainWritesReplace = rules.hasOneRelease
         world.trace.printer = options.tracer
         if options.hasArchive, let tables { archive = WorldArchive(in: self, beside: tables.users) }
     }
@@ -129,7 +128,7 @@ public final class Simulation {
             try reapAll()  // 9
             try readAtomicKeys()  // 10: once more, because reaping must not have changed them
             try checkAtomicCalls()
-            if rules.hasOneRelease { try RecordGrowth(in: ScriptedCluster(in: world)).check() }
+            try RecordGrowth(in: ScriptedCluster(in: world)).check()
         } catch {
             violation = error
             violation?.story = story(of: error)
@@ -278,7 +277,7 @@ public final class Simulation {
         audited = Array(repeating: nil, count: workload.history.keys.count)
         auditedKeys = Array(repeating: false, count: workload.history.keys.count)
         for key in workload.history.keys.indices {
-            // A node of release 0.1 cannot tell others that its copy is damaged, so only its own read repairs it.
+            // Each attempt goes through another node.
             for attempt in 0...max(world.running.count, 4) where !auditedKeys[key] {
                 let running = world.running
                 workload.audit(key, at: running[(key + attempt) % running.count], in: clientSide)

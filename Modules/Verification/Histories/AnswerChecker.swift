@@ -15,9 +15,6 @@ package struct AnswerChecker: Sendable {
     /// Not after a node has lost writes that it had acknowledged and goes on answering: then a majority may miss them.
     /// A node that is lost for good does no harm, since it does not answer.
     package var keepsSessions = true
-    /// Whether writes without a context must replace what a majority had. Not if one of the replicas is of a release
-    /// that does not report what it has, or has lost writes.
-    package var plainWritesReplace = true
 
     /// Whether nodes replace expired values by tombstones of the same writes before they respond.
     package var hidesExpiredValues = false
@@ -117,7 +114,7 @@ package struct AnswerChecker: Sendable {
 
     /// Checks that the object has no sibling that a write without a context has to have replaced.
     private func checkOverwritten(_ object: Object, _ operation: Operation, _ key: KeyHistory) -> Violation? {
-        guard plainWritesReplace, isRegular, keepsSessions, let overwritten = operation.overwritten else { return nil }
+        guard isRegular, keepsSessions, let overwritten = operation.overwritten else { return nil }
         // A tombstone may have been reaped at the owners that the later write has met, and not yet at another.
         for dot in object.siblings.map(\.dot) where overwritten.contains(dot) && !key.forgotten.contains(dot) {
             let later = key.writes.firstIndex { $0.outcome == .done && $0.replaces?.contains(dot) ?? false }
@@ -196,7 +193,7 @@ package struct AnswerChecker: Sendable {
     /// Checks that the siblings have not replaced a write whose client had read all of them.
     private func checkReaders(of shown: [Int], _ object: Object, _ key: KeyHistory) -> Violation? {
         guard let last = shown.max(), shown.count == object.siblings.count else { return nil }
-        let majoritiesMeet: Bool = plainWritesReplace && isRegular && keepsSessions
+        let majoritiesMeet: Bool = isRegular && keepsSessions
         for number in key.writes.indices.dropFirst(last + 1) {
             guard shown.allSatisfy({ key.writes[number].isAfter($0, isRegular: majoritiesMeet) }),
                 let dot = key.writes[number].dot, object.context.contains(dot)

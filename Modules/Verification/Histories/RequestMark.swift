@@ -20,7 +20,7 @@ package enum RequestMark: CaseIterable, Sendable {
         case .storage, .full: self = .storageRefusal
         case .tooManySiblings: self = .tooManySiblings
         case .preconditionFailed: self = .preconditionFailed
-        case .unattainable, .tooLarge, .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: return nil
+        case .unattainable, .tooLarge, .invalid, .denied, .timeIsDisputed, .valueIsStructured: return nil
         }
     }
 

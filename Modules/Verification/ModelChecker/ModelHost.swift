@@ -98,6 +98,8 @@ final class ModelHost {
         log.reservedByteCount = 0
         var control = ControlConfiguration(cluster: "tiny", ring: ModelState.ring)
         control.peerWaitLimit = .zero
+        // Catching up is not part of the model, so a node votes from its start.
+        control.trustDiskAfter = .zero
         var configuration = NodeConfiguration(control: control)
         // Time does not pass in the model.
         configuration.shard.leaseDuration = 0

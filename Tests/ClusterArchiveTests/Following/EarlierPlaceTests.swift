@@ -16,8 +16,8 @@ import Testing
         let copy: [String: ByteBuffer]
 
         /// Brings a standby to point 4.
-        init(capabilities: Capabilities = .own) throws {
-            site = try SecondSite.stocked(capabilities: capabilities)
+        init() throws {
+            site = try SecondSite.stocked()
             copy = site.primary.archive.files
             for key in ["x", "y", "z"] { try site.addPoint(setting: key, to: "old") }
             try site.followOnce()
@@ -73,16 +73,5 @@ import Testing
         #expect(try fork.site.record()?.trouble?.contains("gone back") == true)
         #expect(try fork.site.promote().setback == nil)
         try fork.site.expect(point: 4)
-    }
-
-    @Test func `members of release 0.6 get only records that they can read`() throws {
-        let fork = try Fork(capabilities: Capabilities.own.subtracting(.archiveHealth))
-        try fork.adopt(upTo: 3)
-        let follower = try fork.site.follow()
-        #expect(follower.status.trouble?.description.contains("upgrade it") == true)
-        for value in ["1", "2"] { try fork.site.addPoint(setting: "b", to: value) }
-        fork.site.scheduler.run(for: .seconds(30))
-        try fork.site.expect(point: 5)
-        #expect(try fork.site.record()?.packed.readableBytesView.first == 1)
     }
 }

@@ -11,8 +11,8 @@ import Testing
 
 extension SecondSite {
     /// Returns a site whose archive has one point, with the rows `a` to `e` in a part of each kind.
-    static func stocked(capabilities: Capabilities = .own) throws -> SecondSite {
-        let site = try SecondSite(capabilities: capabilities)
+    static func stocked() throws -> SecondSite {
+        let site = try SecondSite()
         site.primary.define(1, as: "orders")
         for key in ["a", "b", "c", "d", "e"] { site.primary.set(key, to: "1") }
         try site.primary.addPoint()

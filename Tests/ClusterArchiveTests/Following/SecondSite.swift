@@ -60,9 +60,9 @@ final class SecondSite {
     var works: [ApplyRequest.Work] = []
     private var tokens: [String: String] = [:]
 
-    init(seed: UInt64 = 1, capabilities: Capabilities = .own) throws {
+    init(seed: UInt64 = 1) throws {
         primary = try SamplePrimary(seed: seed)
-        cluster = try IdealStandby(version: capabilities.announcement(by: "0.6.0"))
+        cluster = try IdealStandby()
     }
 
     var scheduler: IdealScheduler { primary.archive.scheduler }

@@ -41,8 +41,6 @@ import Testing
     }
 
     @Test func `a cluster becomes a standby, is promoted at a whole point, and never follows again`() throws {
-        #expect(try IdealStandby(version: "0.3.0").failure(of: .becomeStandby) == .refused)
-        #expect(try IdealStandby(version: "0.3.0").failure(of: .findData) == .refused)
         #expect(try cluster.failure(of: .promote) == .refused)
         #expect(try cluster.failure(of: database(.begin, at: Self.first)) == .refused)
         try cluster.begin(1)

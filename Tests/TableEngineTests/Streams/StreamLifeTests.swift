@@ -79,18 +79,4 @@ import Testing
         }
         #expect(try shop.streams().map(\.name) == Array(names[2...]))
     }
-
-    @Test func `a cluster with release 0.5 gets no row for streams, and lists none`() throws {
-        shop.tables.planes[0].capabilities.streamRefusal = "Upgrade."
-        rig.fault = { $0.rawValue < StepKind.surveyOutbox.rawValue ? $1() : .refused(.invalid) }
-        shop.enable()
-        shop.settle()
-        #expect(throws: TableFailure.refused(.validation("Upgrade."))) {
-            try shop.ask(.swapCheckpoint(table: "t", name: "n", old: nil, new: bytes("1")))
-        }
-        #expect(try rig.rows(.stream).isEmpty)
-        #expect(try shop.streams() == [])
-        #expect(shop.tables.failedVisits == [:])
-        #expect(Tidy.Answer().packed == ByteBuffer(bytes: [0, 0, 0, 0]))
-    }
 }

@@ -65,8 +65,6 @@ import Testing
     func `each write of a series leaves its own record`(size: Int) throws {
         let node = FaultyNode(shards: 4)
         node.roundLimit = 1000
-        node.plane.capabilities.sharesCommits = true
-        node.plane.capabilities.limitsOutputs = true
         node.shop.enable()
         try node.perform(.get(["a"]))
         let items = (0..<6).map { largeItem("p=a c=c\($0)", bytes: size) }

@@ -1,4 +1,5 @@
 import IdealComponents
+import RowGroups
 import StateMachines
 import TableItems
 import Testing
@@ -8,8 +9,6 @@ import Testing
 @Suite struct TriggerHealthTests {
     private let rig = StreamRig { $0.keptRecordBytes = 60 }
     private var shop: Shop { rig.shop }
-
-    init() { for plane in rig.shop.tables.planes { plane.capabilities.tendsTriggers = true } }
 
     @discardableResult
     private func save(
@@ -50,9 +49,10 @@ import Testing
     }
 
     @Test func `a name without a creator belongs to the first token that uses it`() throws {
-        shop.tables.planes[0].capabilities.tendsTriggers = false
-        try save(at: 0)
-        shop.tables.planes[0].capabilities.tendsTriggers = true
+        let stored = StreamCheckpoint(name: "mailer", value: bytes("1"))
+        _ = try rig[StreamCheckpoint.group(of: "t")].run {
+            try $0.set(StreamCheckpoint.key(stored.name, of: "t"), to: stored.packed)
+        }
         try save(at: 1, by: TriggerCaller(name: "first"))
         #expect(try save(at: 2, by: TriggerCaller(name: "second")) == .claimed(by: "first"))
         #expect(try rig.rows(.claim).count == 1)

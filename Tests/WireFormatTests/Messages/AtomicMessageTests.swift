@@ -80,7 +80,7 @@ import WireFormat
         try expect(careful, "0000000000000004 0000000000000005 00 016b", Self.promiseBytes, "1a 0000")
     }
 
-    @Test func `a survey tells a node that catches up more than an earlier release`() throws {
+    @Test func `a survey has extension fields for a node that catches up`() throws {
         let plain = StoreSurvey(generation: .first, condition: .sound, incidents: 0, sequence: 0, used: .none(of: 8))
         var survey = plain
         (survey.hasRegisters, survey.adoptedEpoch) = (true, RingEpoch(measure: 1, digest: 2))

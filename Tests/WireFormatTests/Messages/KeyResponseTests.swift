@@ -10,16 +10,12 @@ import WireFormat
     private static let value = ByteBuffer(string: "v")
     private static let object = Object(Sibling(dot: dot, timestamp: .zero, content: .value(value, contentType: "")))
 
-    private func sent(_ response: KeyResponse, isExtended: Bool = true) -> ByteBuffer {
-        encoded { response.encode(into: &$0, isExtended: isExtended) }
-    }
+    private func sent(_ response: KeyResponse) -> ByteBuffer { encoded(response.encode) }
 
     /// Clients of release 0.8 recognize the failures by these texts, and nodes by these codes.
     @Test(
         arguments: [
             (RequestFailure.invalid("no"), "no", "00"), (.denied("no"), "denied: no", "01"),
-            (.unsupported(.atomicOperations, "no"), "atomic operations: no", "02"),
-            (.unsupported(.keyQueries, "no"), "ordered listings and feeds: no", "03"),
             (
                 .timeIsDisputed,
                 "no expiry can be set, because the members' clocks disagree and too few can be compared: correct the "
@@ -32,7 +28,6 @@ import WireFormat
     ) throws {
         var expected = bytes("05 07")
         expected.writePrefixed(text)
-        #expect(sent(.failed(failure), isExtended: false) == expected)
         #expect(try KeyResponse.decoded(expected) == .failed(.invalid(text)), "the text alone decides nothing")
         expected.writeImmutableBuffer(bytes("1c 0001" + code))
         #expect(sent(.failed(failure)) == expected)
@@ -44,6 +39,12 @@ import WireFormat
             KeyResponse.failed(.full("no", outcome: .unknown)), bytes("05 08 01 02 6e6f 1c 0001 06")
         )
         #expect(try sent(response) == golden && KeyResponse.decoded(golden) == response)
+    }
+
+    @Test(arguments: ["02", "03"]) func `a feature that a member of release 0.8 misses is an invalid request`(
+        code: String
+    ) throws {
+        #expect(try RequestFailure.decoded(bytes("07 02 6e6f 1c 0001" + code)) == .invalid("no"))
     }
 
     @Test func `a code of a later release leaves a failure what its tag says`() throws {
@@ -74,7 +75,7 @@ import WireFormat
     @Test func `the code decides, not the text`() throws {
         let response = KeyResponse.failed(.invalid("denied: says a user"))
         var direct = sent(response)
-        var forwarded = encoded { PeerResponse.coordinated(response, at: nil).encode(into: &$0, isExtended: true) }
+        var forwarded = encoded { PeerResponse.coordinated(response, at: nil).encode(into: &$0) }
         #expect(try KeyResponse(decoding: &direct) == response)
         #expect(try PeerResponse(decoding: &forwarded, to: .forward) == .coordinated(response, at: nil))
     }
@@ -102,7 +103,7 @@ import WireFormat
         (.coordinated(.failed(.full("no", outcome: .notApplied)), at: nil), .forward),
     ])
     func `a peer's response is read by its question`(response: PeerResponse, question: PeerResponse.Question) throws {
-        var bytes = encoded { response.encode(into: &$0, isExtended: true) }
+        var bytes = encoded { response.encode(into: &$0) }
         #expect(try PeerResponse(decoding: &bytes, to: question) == response)
     }
 }

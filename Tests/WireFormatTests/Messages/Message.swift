@@ -13,7 +13,7 @@ protocol Message: Equatable, Sendable {
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure)
     /// Whether equal messages have equal bytes; this is true of all but those with a compressed batch.
     var isCanonical: Bool { get }
-    /// Writes the message without its extension fields, as releases before 0.2 do.
+    /// Writes the message without its extension fields.
     func encodePlain(into buffer: inout ByteBuffer)
 }
 
@@ -22,41 +22,78 @@ extension Message {
     func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer) }
 }
 
-// These have extension fields, which all tests write, except those for receivers that do not read them.
 extension KeyResponse: Message {
     var isCanonical: Bool { if case .failed(let failure) = self { failure.isCanonical } else { true } }
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+
+    func encodePlain(into buffer: inout ByteBuffer) {
+        guard case .failed(let failure) = self else { return encode(into: &buffer) }
+        buffer.writeInteger(UInt8(5))
+        failure.encodePlain(into: &buffer)
+    }
 }
 extension RequestFailure: Message {
     /// The text of these is made from their extension field, whatever text has come with it.
     var isCanonical: Bool {
         switch self {
-        case .denied, .unsupported, .timeIsDisputed, .valueIsStructured: false
+        case .denied, .timeIsDisputed, .valueIsStructured: false
         default: true
         }
     }
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+
+    func encodePlain(into buffer: inout ByteBuffer) {
+        switch self {
+        case .unavailable(let required, let available, let missing, let outcome) where !missing.isEmpty:
+            let nameless = missing.prefix(64).map { MissingMember(id: $0.id, name: "") }
+            Self.unavailable(required: required, available: available, missing: nameless, outcome: outcome)
+                .encode(into: &buffer)
+            // The field has a tag, a length and a count, and then each ID with an empty name.
+            buffer.moveWriterIndex(to: buffer.writerIndex - 4 - 17 * nameless.count)
+        case .timeout(let required, let available, _, let outcome):
+            Self.timeout(required: required, available: available, outcome: outcome).encode(into: &buffer)
+        case .unattainable: Self.invalid(description).encodeWithoutCode(into: &buffer)
+        default: encodeWithoutCode(into: &buffer)
+        }
+    }
 }
 extension PeerResponse: Message {
     /// In the answer to a forwarded write, no tag has a second meaning.
     init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) { try self.init(decoding: &buffer, to: .forward) }
     var isCanonical: Bool { if case .coordinated(let response, _) = self { response.isCanonical } else { true } }
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+
+    func encodePlain(into buffer: inout ByteBuffer) {
+        switch self {
+        case .coordinated(let response, _):
+            buffer.writeInteger(UInt8(5))
+            response.encodePlain(into: &buffer)
+        case .storedButUnseen: Self.busy.encode(into: &buffer)
+        case .damaged, .lacksRoom: Self.failed.encode(into: &buffer)
+        default: encode(into: &buffer)
+        }
+    }
 }
 extension MembershipExchange: Message {
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+    func encodePlain(into buffer: inout ByteBuffer) {
+        Self(configuration: configuration, membership: membership).encode(into: &buffer)
+    }
 }
 extension NodeStatistics: Message {
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+    func encodePlain(into buffer: inout ByteBuffer) {
+        Self(keys: keys, bytes: bytes, hintsPending: hintsPending, transfers: transfers).encode(into: &buffer)
+    }
 }
 extension HandoffResponse: Message {
-    func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: true) }
-    func encodePlain(into buffer: inout ByteBuffer) { encode(into: &buffer, isExtended: false) }
+    func encodePlain(into buffer: inout ByteBuffer) {
+        switch self {
+        case .pulled(let batch):
+            let plain = PulledBatch(
+                entries: batch.entries, next: batch.next, refused: batch.refused, bytesLeft: batch.bytesLeft)
+            Self.pulled(plain).encode(into: &buffer)
+        case .inspected(.surveyed(var survey)):
+            survey.adoptedEpoch = nil
+            Self.inspected(.surveyed(survey)).encode(into: &buffer)
+        default: encode(into: &buffer)
+        }
+    }
 
     var isCanonical: Bool {
         switch self {

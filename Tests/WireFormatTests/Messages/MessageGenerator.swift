@@ -39,8 +39,7 @@ struct MessageGenerator {
     mutating func failure() -> RequestFailure {
         let outcome: RequestFailure.Outcome = coin() ? .unknown : .notApplied
         return switch random.below(14) {
-        case 9: .denied(text(below: 200))
-        case 10: .unsupported(coin() ? .atomicOperations : .keyQueries, text(below: 200))
+        case 9, 10: .denied(text(below: 200))
         case 11: coin() ? .timeIsDisputed : .valueIsStructured
         case 12: .full(text(below: 200), outcome: outcome)
         case 8: .unattainable(coin() ? .pr : .dw, required: count(), replicas: count())

@@ -6,7 +6,7 @@ import StateMachines
 /// now and then that it sees them. It takes one step at a time, until its scheduler stops.
 package final class Archiver {
     package enum Role: Sendable {
-        /// It does nothing, as in a standby or while a member lacks the capability.
+        /// It does nothing, as in a standby.
         case off
         case passive
         case active

@@ -3,8 +3,8 @@ import RowGroups
 import StateMachines
 import TableItems
 
-/// The group in which a cluster decides what its archive has. Any node can use it, once all members have the capability
-/// `snapshots`. A read does not create the group. A write that fails may still be applied.
+/// The group in which a cluster decides what its archive has. Any node can use it. A read does not create the group.
+/// A write that fails may still be applied.
 package struct Logbook {
     package static let group: ByteBuffer = ByteBuffer(string: "archive/logbook")
 

@@ -57,7 +57,6 @@ package struct ApplyDesk {
     }
 
     private func claim(_ wanted: RestoreClaim?, for archive: UInt64, then next: @escaping Completion) {
-        if let reason = Capabilities.snapshots.refusal(by: port.ring.members) { return next(.refusal(reason)) }
         port.perform(.standby(.claim(archive: archive, wanted?.packed))) { outcome in
             guard case .success(.standby(.record(let bytes))) = outcome else { return next(Self.answer(for: outcome)) }
             do { next(.claim(try bytes.map { try RestoreClaim(packed: $0) })) } catch { next(.failed(.malformed)) }
@@ -78,7 +77,6 @@ package struct ApplyDesk {
     // MARK: - The role
 
     private func advance(to role: ClusterRole, then next: Completion) {
-        if let reason = Capabilities.snapshots.refusal(by: port.ring.members) { return next(.refusal(reason)) }
         port.advance(to: role)
         next(.role(port.ring.role))
     }
@@ -137,7 +135,7 @@ package struct ApplyDesk {
         case .listTables: perform(.standby(.list(pass: pass)), then: next)
         case .draft(let draft): serve(draft, at: pass, then: next)
         case .changeTable(let table, let rows):
-            do { try check(table) } catch { return next(.refusal(error.message)) }
+            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
             let changes: [StandbyRequest.Change] = rows.map { (key: $0.key, value: $0.value) }
             perform(.standby(.change(table, changes, pass: pass)), then: next)
         case .removeTable(let name): perform(.standby(.remove(table: name, pass: pass)), then: next)
@@ -170,7 +168,7 @@ package struct ApplyDesk {
         case .lookUp(let table): return perform(.describe(table, withSizes: false), then: next)
         case .findSource(let table): request = .findSource(table: table)
         case .begin(let table):
-            do { try check(table) } catch { return next(.refusal(error.message)) }
+            do { try DraftRules.check(table) } catch { return next(.refusal(error.message)) }
             request = .begin(table.definition)
         case .load(let name, let items): request = .loadPacked(name, items)
         case .install(let name, let count, let source, _) where pass != nil:
@@ -181,11 +179,6 @@ package struct ApplyDesk {
         }
         guard let pass else { return perform(.draft(request), then: next) }
         perform(.standby(.draft(request, pass: pass)), then: next)
-    }
-
-    private func check(_ table: Table) throws(TableError) {
-        try DraftRules.check(table)
-        try DraftRules.checkFormat(of: table, on: ClusterDisks(of: port.ring.members))
     }
 
     private func perform(_ request: TableRequest, then next: @escaping Completion) {

@@ -11,7 +11,6 @@ struct DataSearch {
     let completion: ApplyDesk.Completion
 
     func run() {
-        if let reason = Capabilities.snapshots.refusal(by: port.ring.members) { return completion(.refusal(reason)) }
         // A client's tombstone would stay beside the archive's value, and hide it as the later write.
         var request = RangeRequest(limit: 1, options: RequestOptions(read: .all))
         request.includesDeleted = true

@@ -7,7 +7,6 @@ extension LogbookRequest {
 
     /// - Parameter hasArchive: Whether this node has `--archive`. A new or emptied logbook does not say so yet.
     func serve(in logbook: Logbook, of members: [Member], hasArchive: Bool, then next: @escaping ApplyDesk.Completion) {
-        if let reason = Capabilities.snapshots.refusal(by: members) { return next(.refusal(reason)) }
         let finish: ArchiveCompletion<Void> = { result in
             guard case .failure(let failure) = result else { return next(.done) }
             next(.failed(ApplyFailure(failure.kind == .unavailable ? .unavailable : .refused, failure.description)))

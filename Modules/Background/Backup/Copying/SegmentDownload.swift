@@ -9,7 +9,6 @@ struct SegmentDownload: Sendable {
     private let segment: SealedSegment
     private let member: NodeID
     private let directory: BackupDirectory
-    private let memberSendsExtracts: Bool
     private var file: SegmentCopy
     /// `nil` if the segment is copied whole.
     private var extractor: SegmentExtractor?
@@ -26,10 +25,9 @@ struct SegmentDownload: Sendable {
         self.segment = segment
         self.member = member
         self.directory = directory
-        memberSendsExtracts = snapshot.offersExtracts
         file = try SegmentCopy(of: segment, at: member, in: directory)
         extractor = snapshot.hasGroups ? SegmentExtractor(of: segment) : nil
-        pieceStart = snapshot.offersExtracts ? extractor?.position : nil
+        pieceStart = extractor?.position
     }
 
     /// The bytes of the segment that the responses have not covered yet.
@@ -76,7 +74,7 @@ struct SegmentDownload: Sendable {
         guard let start = extractor?.position else { return try file.append(chunk) }
         guard let extract = extractor?.append(chunk) else { return try restartWhole() }
         try write(extract)
-        if memberSendsExtracts, let end = extractor?.position, end != start { askForPiece(from: end) }
+        if let end = extractor?.position, end != start { askForPiece(from: end) }
     }
 
     private mutating func askForPiece(from start: SegmentExtractor.Position) {

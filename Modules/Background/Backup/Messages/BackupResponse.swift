@@ -60,7 +60,8 @@ extension BackupResponse {
             snapshot.encode(into: &buffer)
             if snapshot.hasRegisters { buffer.writeExtension(Self.registersTag) { _ in } }
             if snapshot.hasGroups { buffer.writeExtension(Self.groupsTag) { _ in } }
-            if snapshot.offersExtracts { buffer.writeExtension(Self.extractsTag) { _ in } }
+            // A command of release 0.8 asks for extracts only if they are offered.
+            if snapshot.hasGroups { buffer.writeExtension(Self.extractsTag) { _ in } }
         case .bytes(let bytes):
             buffer.writeInteger(Tag.bytes.rawValue)
             buffer.writePrefixed(bytes)
@@ -108,7 +109,6 @@ extension BackupResponse {
             guard case .snapshot(var snapshot) = self else { return }
             if tag == Self.registersTag { snapshot.hasRegisters = true }
             if tag == Self.groupsTag { snapshot.hasGroups = true }
-            if tag == Self.extractsTag { snapshot.offersExtracts = true }
             self = .snapshot(snapshot)
         }
     }

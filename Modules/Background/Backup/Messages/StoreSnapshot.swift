@@ -14,8 +14,6 @@ public struct StoreSnapshot: Equatable, Sendable {
     package var hasRegisters = false
     /// Whether the segments may have objects of groups.
     package var hasGroups: Bool = false
-    /// Whether the member sends the extracts of the segments on request.
-    package var offersExtracts: Bool = false
 
     /// The size of the segments in bytes.
     public var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }

@@ -119,10 +119,9 @@ package struct BackupDesk: Sendable {
             return .respond(.bytes(snapshots.extract(segment, from: start, of: use.id, at: now).encoded))
         }
         let response: BackupResponse = snapshots.perform(use.action, on: use.id, at: now)
-        guard case .snapshot(var snapshot) = response else { return .respond(response) }
+        guard case .snapshot(let snapshot) = response else { return .respond(response) }
         guard snapshot.hasRegisters && !use.readsRegisters || snapshot.hasGroups && !use.knowsGroups else {
-            snapshot.offersExtracts = snapshot.hasGroups
-            return .respond(.snapshot(snapshot))
+            return .respond(response)
         }
         _ = snapshots.perform(.release, on: use.id, at: now)
         let feature: String = snapshot.hasGroups ? "groups" : "atomic operations"

@@ -16,8 +16,6 @@ public struct RestoreLimits: Sendable {
 
     /// The maximum size of a key with its object, in bytes. A record has the object after a varint.
     static let entryBytes: Int = WriteBatch.valueByteLimit - ByteBuffer.varintByteLimit
-    /// The same for a member without the capability `largeRestores`, which closes the connection at a longer frame.
-    static let earlierEntryBytes: Int = FrameHeader.defaultLengthLimit - (1 << 20)
 
     /// The maximum size of a value that the store does not have yet, in bytes.
     package let valueBytes: Int

@@ -79,9 +79,6 @@ package struct RestoreSession: Sendable {
         ring = cluster.makeRing()
     }
 
-    /// A sentence that names the members which still apply the limits of writes to a restore; `nil` if none does.
-    package var refusalOfLargeKeys: String? { Capabilities.largeRestores.refusal(by: ring.members) }
-
     /// Begins to add keys to the ``comparison``, which writes nothing.
     package mutating func compare(_ entries: [TransferEntry]) -> Step {
         (work, attempt) = (.comparing(entries), .first)
@@ -92,7 +89,7 @@ package struct RestoreSession: Sendable {
     package mutating func restore(_ entries: [TransferEntry]) -> Step {
         let batch: RestoreBatch = RestoreBatch(
             entries, on: course, quarantineMember: quarantineMember, time: cluster.time,
-            entryBytes: refusalOfLargeKeys == nil ? RestoreLimits.entryBytes : RestoreLimits.earlierEntryBytes)
+            entryBytes: RestoreLimits.entryBytes)
         (work, attempt) = (.restoring(batch), .first)
         return nextStep()
     }

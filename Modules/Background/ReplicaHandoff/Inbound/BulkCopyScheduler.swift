@@ -63,15 +63,13 @@ struct BulkCopyScheduler: Sendable {
     private func bestSource(
         of partitions: PartitionSet, _ sources: [PullSource], _ view: TransferView
     ) -> (node: NodeID, share: PartitionSet)? {
-        sources.filter { source in
-            view.supports(.bulkCopy, at: source.node) && !running.contains { $0.source == source.node }
-        }
-        .map { source in
-            let nearer: PartitionSet = source.partitionsLeft(toSiteAmong: sources, view)
-            return (node: source.node, share: source.wanted.intersection(partitions).subtracting(nearer))
-        }
-        .filter { !$0.share.isEmpty }
-        .max { $0.share.count < $1.share.count }
+        sources.filter { source in !running.contains { $0.source == source.node } }
+            .map { source in
+                let nearer: PartitionSet = source.partitionsLeft(toSiteAmong: sources, view)
+                return (node: source.node, share: source.wanted.intersection(partitions).subtracting(nearer))
+            }
+            .filter { !$0.share.isEmpty }
+            .max { $0.share.count < $1.share.count }
     }
 
     // MARK: - Requests and their results

@@ -54,7 +54,7 @@ public struct PullRequest: Hashable, Sendable {
     public var known: KnownEntries
     /// The epoch of the sender's ring.
     public var epoch: RingEpoch
-    /// The sender's fingerprint of the owners and holders of the partitions. Releases up to 0.3 send none.
+    /// The sender's fingerprint of the owners and holders of the partitions.
     package var placement: UInt64?
 
     /// Creates a request for the entries from token `from` on, except those that are known.

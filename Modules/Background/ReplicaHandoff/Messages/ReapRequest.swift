@@ -49,7 +49,7 @@ public struct StoreSurvey: Equatable, Sendable {
     package var hasRegisters = false
     /// Whether the store has ever had an object of a group.
     package var hasGroups: Bool = false
-    /// The epoch of the view that all shards of the node use; `nil` from an earlier release.
+    /// The epoch of the view that all shards of the node use; `nil` if only the store has answered.
     package var adoptedEpoch: RingEpoch?
 
     /// Creates a survey from its parts.

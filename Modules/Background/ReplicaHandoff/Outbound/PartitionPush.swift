@@ -63,15 +63,12 @@ struct PartitionPush: Sendable {
         let epoch: RingEpoch
         let partitionCount: Int
         let configuration: TransferConfiguration
-        /// The members that cannot read a digest.
-        let needList: [NodeID]
 
         init(_ view: TransferView, _ configuration: TransferConfiguration, at now: Instant) {
             self.now = now
             epoch = view.epoch
             partitionCount = view.partitionCount
             self.configuration = configuration
-            needList = view.members(lacking: .offerDigests)
         }
     }
 
@@ -226,7 +223,7 @@ struct PartitionPush: Sendable {
         }
         phase = .offering
         for index in targets.indices where !targets[index].hasFailed {
-            let asDigest = entries.count >= Self.digestThreshold && !environment.needList.contains(targets[index].node)
+            let asDigest = entries.count >= Self.digestThreshold
             offer(to: index, asDigest: asDigest, environment, &tickets, into: &effects)
         }
         finishRound()

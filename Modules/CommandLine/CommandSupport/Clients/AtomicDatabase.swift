@@ -7,14 +7,10 @@ import StateMachines
 /// A database of the atomic Redis port, which the command line reaches through the base port.
 package struct AtomicDatabase: Sendable {
     package static let numbers: Range<Int> = DatabaseStep.databases
-    /// What fits into a frame of 16 MiB.
-    private static let earlierRequestBytes: Int = 16 << 20 - 64
 
     package let number: Int
     let client: ToystoreClient
     let timeout: Duration
-    /// Whether all members take requests above 16 MiB. One that does not would close the connection.
-    let takesLargeRequests: Bool
 
     package var name: String { "atomic database \(number)" }
 
@@ -87,9 +83,6 @@ package struct AtomicDatabase: Sendable {
             let refusal: CopyRefusal
             do {
                 let program = request().encoded
-                guard takesLargeRequests || program.readableBytes <= Self.earlierRequestBytes else {
-                    throw ClientFailure.tooLarge(limit: Self.earlierRequestBytes)
-                }
                 let answer = try CopyAnswer(decoding: try await client.copy(program, timeout: timeout))
                 guard answer.status != .done else { return .success(answer) }
                 refusal = CopyRefusal(answer, of: name, isLate: began + timeout / 2 < .now)
@@ -137,11 +130,8 @@ package struct AtomicDatabase: Sendable {
 }
 
 extension MemberLinks {
-    package func database(_ number: Int) throws(CommandFailure) -> AtomicDatabase {
-        try require(.groups, to: "use atomic database \(number)")
-        return AtomicDatabase(
-            number: number, client: contact, timeout: timeout,
-            takesLargeRequests: (try? require(.largeSteps, to: "send large requests")) != nil)
+    package func database(_ number: Int) -> AtomicDatabase {
+        AtomicDatabase(number: number, client: contact, timeout: timeout)
     }
 }
 

@@ -12,7 +12,7 @@ package struct KeyLoss {
 
     /// The reports, in the order of the members' names.
     package private(set) var members: [(name: String, loss: StoreLoss)] = []
-    /// The members that have not reported: they are down, run release 0.7, or answer only administrators.
+    /// The members that have not reported: they are down, or answer only administrators.
     package private(set) var unreported: [String] = []
 
     /// Asks all members, which first carry out the action.

@@ -28,7 +28,7 @@ extension MemberLinks {
             throw CommandFailure(error, to: purpose)
         }
         guard session.tally.tooLarge.isEmpty else {
-            let reason: String = session.refusalOfLargeKeys ?? "together with those of the key, no node can store them"
+            let reason: String = "together with those of the key, no node can store them"
             throw CommandFailure(
                 .cannotServe, "cannot \(purpose): the values exceed the limits of writes, and \(reason).")
         }

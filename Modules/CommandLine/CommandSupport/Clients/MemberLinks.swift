@@ -88,12 +88,6 @@ package final class MemberLinks: Sendable {
         }
     }
 
-    /// Throws unless all members have some capabilities. `purpose` completes “cannot …”.
-    package func require(_ needed: Capabilities, to purpose: String) throws(CommandFailure) {
-        guard let refusal = needed.refusal(by: cluster.membership.records) else { return }
-        throw CommandFailure(.cannotServe, "cannot \(purpose): \(refusal).")
-    }
-
     func close() async {
         await reporterClient?.close()
         for client in clients.withLock({ Array($0.values) }) { await client.close() }
@@ -149,13 +143,7 @@ package final class MemberLinks: Sendable {
         request.encode(into: &payload)
         var policy: RetryPolicy = .brief
         repeat {
-            var bytes: ByteBuffer
-            do throws(ClientFailure) {
-                bytes = try await client.backup(payload, timeout: timeout)
-            } catch {
-                guard error == .failed(.refused(.backup, .invalid("message kind"))) else { throw error }
-                return .failed("it runs an earlier release without backups")
-            }
+            var bytes: ByteBuffer = try await client.backup(payload, timeout: timeout)
             guard let response = try? BackupResponse(decoding: &bytes) else {
                 return .failed("this release of toystore cannot read its answer")
             }

@@ -46,10 +46,6 @@ package struct RemoteSnapshot: Sendable {
         _ body: (RemoteSnapshot) async throws -> Value
     ) async throws -> Value {
         var snapshot = RemoteSnapshot(of: table, tolerating: tolerance, through: links)
-        if let reason = Capabilities.snapshots.refusal(by: links.cluster.membership.records) {
-            snapshot.taken = .failure(Lack(reason: reason))
-            return try await body(snapshot)
-        }
         do {
             snapshot.taken = .success(try await snapshot.take(on: console))
         } catch let lack as Lack {

@@ -26,8 +26,7 @@ package struct StreamReport: Encodable {
 
     /// Returns the streams of the tables that the login may use, in their order; none while a member is too old.
     package static func all(through links: MemberLinks) async throws -> [StreamReport] {
-        guard links.supportsStreams else { return [] }
-        return try await TableClient(links).call("MeasureStreams", [])["Streams"]?.elements.map(StreamReport.init) ?? []
+        try await TableClient(links).call("MeasureStreams", [])["Streams"]?.elements.map(StreamReport.init) ?? []
     }
 
     var isOpen: Bool { status == "ENABLING" || status == "ENABLED" }
@@ -45,8 +44,4 @@ extension [StreamReport] {
             cell(\.outboxBytes) { Quantity.bytes($0) },
         ]
     }
-}
-
-extension MemberLinks {
-    package var supportsStreams: Bool { Capabilities.streams.refusal(by: cluster.membership.records) == nil }
 }

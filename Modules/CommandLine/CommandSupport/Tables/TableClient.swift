@@ -22,8 +22,7 @@ package struct TableClient: Sendable {
 
     private let links: MemberLinks
 
-    package init(_ links: MemberLinks) throws(CommandFailure) {
-        try links.require(.tables, to: "use tables")
+    package init(_ links: MemberLinks) {
         self.links = links
     }
 
@@ -57,7 +56,7 @@ package struct TableClient: Sendable {
             names += page["TableNames"]?.elements ?? []
             last = page["LastEvaluatedTableName"]
         } while last != nil
-        return try names.compactMap(\.string).map { try RemoteTable($0, through: links) }
+        return names.compactMap(\.string).map { RemoteTable($0, through: links) }
     }
 }
 
@@ -66,8 +65,8 @@ package struct RemoteTable: Sendable {
     package let name: String
     package let client: TableClient
 
-    package init(_ name: String, through links: MemberLinks) throws(CommandFailure) {
-        (self.name, client) = (name, try TableClient(links))
+    package init(_ name: String, through links: MemberLinks) {
+        (self.name, client) = (name, TableClient(links))
     }
 
     @discardableResult

@@ -1,7 +1,7 @@
 /// All of a table but its items: the members of the replies to `DescribeTable`, `DescribeTimeToLive` and
 /// `ListTagsOfResource`, in one object.
 package struct TableDefinition: Sendable {
-    /// The value of a tag that a table has until its ``InPlaceTableRestore`` is complete.
+    /// The value of a tag that marks a fragment: a table whose restore into a cluster of release 0.5 has not ended.
     package static let incompleteMark: JSONSlice = JSONSlice(string: "toystore restore is incomplete")
 
     package let json: JSONSlice

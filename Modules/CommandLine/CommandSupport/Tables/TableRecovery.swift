@@ -40,9 +40,8 @@ package struct TableRecovery {
     private let kept: KeptStates
     private let console: Console
 
-    package init(_ links: MemberLinks, on console: Console) throws(CommandFailure) {
-        try links.require(.tableDrafts, to: "look for lost data of tables")
-        client = try TableClient(links)
+    package init(_ links: MemberLinks, on console: Console) {
+        client = TableClient(links)
         kept = KeptStates(links: links)
         self.console = console
     }

@@ -15,8 +15,7 @@ package struct ApplyClient: Sendable {
     private let links: MemberLinks
     private let purpose: String
 
-    package init(_ links: MemberLinks, to purpose: String = "restore from an archive") throws(CommandFailure) {
-        try links.require(.snapshots, to: purpose)
+    package init(_ links: MemberLinks, to purpose: String = "restore from an archive") {
         self.links = links
         self.purpose = purpose
     }

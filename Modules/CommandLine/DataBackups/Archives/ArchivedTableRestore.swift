@@ -26,8 +26,8 @@ struct ArchivedTableRestore: RestoreTarget {
         self.rows = rows
         self.source = source
         self.installed = installed
-        client = try ApplyClient(links)
-        remote = try RemoteTable(table.schema.name, through: links)
+        client = ApplyClient(links)
+        remote = RemoteTable(table.schema.name, through: links)
         // The ID comes first, so that it is never that of a table which the survey has not seen.
         currentID = try await client.id(ofTable: table.schema.name)
         current = try await remote.definition()

@@ -36,7 +36,6 @@ package struct FollowRun: Sendable {
     }
 
     private func follow(_ opened: OpenArchive, through links: MemberLinks, on console: Console) async throws {
-        try links.require(.snapshots, to: "follow \(opened.place)")
         let loop = opened.loop
         let port = RemoteStandby(links, on: loop, console: console)
         let follower: JobLoop.Held<StandbyFollower> = try await loop.hold {

@@ -19,7 +19,7 @@ struct TableBackup {
         var lack: String?
         do {
             do {
-                tables = try await snapshot.tables().map { (try RemoteTable($0.name, through: links), $0.definition) }
+                tables = try await snapshot.tables().map { (RemoteTable($0.name, through: links), $0.definition) }
             } catch let found as RemoteSnapshot.Lack {
                 lack = try snapshot.tolerate(found)
                 tables = try await TableClient(links).tables().map { ($0, nil) }

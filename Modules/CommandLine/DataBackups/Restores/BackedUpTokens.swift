@@ -74,8 +74,6 @@ package struct BackedUpTokens {
         guard links.contact.configuration.tls != nil else {
             return console.remark("the tokens of the \(noun) were not restored, since that needs a login over TLS\n")
         }
-        if ledger.needsTables { try links.require(.tables, to: "restore the tokens") }
-        if ledger.needsChannelGrants { try links.require(.channelGrants, to: "restore the tokens") }
         let answer = try await links.contact.send(.restore(ledger))
         try answer.check(to: "restore the tokens, although the data is restored", doubt: "Run the command again.")
         let lost: [AccessToken] = answer.lostSigners

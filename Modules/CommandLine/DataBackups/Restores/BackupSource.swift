@@ -48,7 +48,7 @@ package final class BackupSource: RestoreSource {
 
     package func begin(by rule: OverwriteRule, through links: MemberLinks) async throws {
         guard rule.isRecovery else { return }
-        restoredInPlace = try await InPlaceTableRestore.recall(backup.manifest.tables.files, through: links)
+        restoredInPlace = try await RestoredTablesV05.names(among: backup.manifest.tables.files, through: links)
     }
 
     package func tokens() throws -> AccessLedger? { try BackedUpTokens(in: path).read() }
@@ -80,22 +80,15 @@ package final class BackupSource: RestoreSource {
     package func target(for file: TableFile, as name: String?, through links: MemberLinks) async throws
         -> any RestoreTarget
     {
-        let table = try RemoteTable(name ?? file.table, through: links)
+        let table = RemoteTable(name ?? file.table, through: links)
         let current = try await table.definition()
         let chunks = ChunkReader(of: file, in: backup.directory)
         if (try? ChunkReader(of: file, in: backup.directory).definition())?.encryption != nil {
             console.remark(onEncryptionOf: table.name, through: links)
         }
-        let wasRestored = restoredInPlace.contains(file.table)
-        if Capabilities.tableDrafts.refusal(by: links.cluster.membership.records) == nil {
-            return TableRestore(
-                file: file, chunks: chunks, table: table, current: current, wasRestoredInPlace: wasRestored,
-                keepsExpiry: name == nil, console: console)
-        }
-        if name != nil { try links.require(.tableDrafts, to: "restore a table under another name") }
-        return InPlaceTableRestore(
-            chunks: chunks, table: table, current: current, links: links, wasRestored: wasRestored,
-            leavesTombstone: !isOf(links.cluster))
+        return TableRestore(
+            file: file, chunks: chunks, table: table, current: current,
+            wasRestoredInPlace: restoredInPlace.contains(file.table), keepsExpiry: name == nil, console: console)
     }
 
     private static func openKeys(of backup: CheckedBackup, acceptsDamage: Bool) throws -> BackupReader {

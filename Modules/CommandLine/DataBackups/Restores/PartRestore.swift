@@ -69,7 +69,7 @@ struct PartRestore {
     private func target(of part: BackupPart) async throws -> any RestoreTarget {
         switch part {
         case .database(let file, let number):
-            return DatabaseRestore(file: file, source: source, database: try links.database(number ?? file.database))
+            return DatabaseRestore(file: file, source: source, database: links.database(number ?? file.database))
         case .table(let file, let name):
             return try await source.target(for: file, as: name, through: links)
         }

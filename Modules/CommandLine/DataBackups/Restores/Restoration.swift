@@ -96,7 +96,7 @@ package struct Restoration {
 
     /// Gives up the lost data that keeps some tables from being restored. Returns `nil` if the options forbid that.
     private func giveUpLoss(for parts: [BackupPart]) async throws -> [TableRecovery.Gap]? {
-        let recovery = try TableRecovery(links, on: console)
+        let recovery = TableRecovery(links, on: console)
         var replaced: [String] = []
         for case .table(let file, let name) in parts where selection.replace { replaced.append(name ?? file.table) }
         if !selection.acceptLoss {

@@ -24,8 +24,6 @@ package struct RestoreReport: Encodable {
     var tooLarge: [String]?
     /// The keys that too few of their owners have stored, for their size. Absent if there are none.
     var belowQuorum: [String]?
-    /// A sentence that names the members to upgrade for these keys. Absent if there are none.
-    var outdatedMembers: String?
     /// The keys that another cluster had written or deleted itself, so that they have both histories now.
     var conflicts: Int?
     /// The keys that stay deleted. Absent if there are none. They are not counted if some keys are quarantined.
@@ -79,7 +77,6 @@ package struct RestoreReport: Encodable {
         let leftOut = run.tally.tooLarge.filter { !stored.contains($0) }
         if !leftOut.isEmpty { tooLarge = leftOut.map { Key(bytes: $0).quoted } }
         if !run.tally.belowQuorum.isEmpty { belowQuorum = run.tally.belowQuorum.map { Key(bytes: $0).quoted } }
-        if !run.tally.tooLarge.isEmpty { outdatedMembers = run.refusalOfLargeKeys }
         conflicts = run.comparison.conflictCount
         guard run.tally.quarantined > 0 else { return }
         quarantinedAt = run.cluster.name(of: run.quarantineMember)
@@ -96,8 +93,7 @@ package struct RestoreReport: Encodable {
     var verdict: String { oneInstant.map { RemoteSnapshot.verdict(on: PartReport.all, isOneInstant: $0) } ?? "" }
 
     private var sizeAdvice: String {
-        outdatedMembers.map { "A restore can exceed the limits of writes, but \($0), and restore again." }
-            ?? "They are too large together with the values that they have now: --as-writes with --replace replaces those."
+        "They are too large together with the values that they have now: --as-writes with --replace replaces those."
     }
 
     /// What the backup has, and the cluster may lack.

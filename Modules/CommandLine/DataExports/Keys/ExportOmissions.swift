@@ -62,7 +62,6 @@ package struct ExportOmissions: Sendable {
 
     /// Ends at the first failure, so that a token causes at most one denial in the audit log.
     private mutating func search(_ links: MemberLinks) async throws {
-        guard Capabilities.groups.refusal(by: links.cluster.membership.records) == nil else { return }
         tables = try await TableClient(links).tables().map(\.name)
         for number in AtomicDatabase.numbers where try await links.database(number).survey().keyCount > 0 {
             databases.append(number)

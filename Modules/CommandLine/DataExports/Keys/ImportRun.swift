@@ -95,7 +95,7 @@ package struct ImportRun {
             } catch {
                 switch error {
                 case .tooLarge, .invalid, .failed(.tooLarge), .failed(.invalid), .failed(.tooManySiblings),
-                    .failed(.denied), .failed(.unsupported), .failed(.timeIsDisputed), .failed(.valueIsStructured):
+                    .failed(.denied), .failed(.timeIsDisputed), .failed(.valueIsStructured):
                     let cause = "cannot \(purpose): \(error). \(error.advice)"
                     return .rejected(
                         line: key.line, ExportReader.failure(ofLine: key.line, cause, status: error.status))

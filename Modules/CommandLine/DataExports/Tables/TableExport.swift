@@ -20,7 +20,7 @@ package struct TableExport {
     package func write(to path: String, _ kind: ExportTarget.Kind, on console: Console) async throws
         -> TableScan.Outcome
     {
-        let table = try RemoteTable(name, through: links)
+        let table = RemoteTable(name, through: links)
         let live = try await table.existingDefinition()
         let draft: String = "\(path).\(String(UInt32.random(in: 0 ... .max), radix: 16)).incomplete"
         let file: LineFile? =

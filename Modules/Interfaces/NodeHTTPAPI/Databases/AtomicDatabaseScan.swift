@@ -49,7 +49,7 @@ struct AtomicDatabaseScan {
     }
 
     /// Counts the commands that wait for each queue. The first page also gets the other keys that some wait for, which
-    /// need not exist. A runner of an earlier release does not tell.
+    /// need not exist.
     private func addWaiters(to entries: inout [DatabaseListing.Entry]) async {
         guard let reply = try? await reader.run(.waiters) else { return }
         let counts = reply.parts.compactMap(\.wholeNumber)

@@ -180,7 +180,7 @@ extension Problem {
             self.init(.serviceUnavailable, "unavailable", detail)
         case .denied(let reason):
             self.init(.forbidden, "denied", reason)
-        case .invalid, .unsupported, .valueIsStructured:
+        case .invalid, .valueIsStructured:
             self.init(.badRequest, "invalid", detail)
         case .storage, .full:
             self.init(.serviceUnavailable, "storage", detail)

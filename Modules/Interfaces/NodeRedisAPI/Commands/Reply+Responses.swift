@@ -28,7 +28,7 @@ extension Reply {
             case .valueIsStructured: .wrongType
             case .tooLarge(let limit):
                 Reply(.refused, "string exceeds maximum allowed size (\(limit) bytes, --max-value-size)")
-            case .invalid, .denied, .unsupported, .timeIsDisputed: Reply(failure)
+            case .invalid, .denied, .timeIsDisputed: Reply(failure)
             default: Reply(ErrorCode(failure), "not applied: \(failure)")
             }
     }

@@ -81,8 +81,7 @@ extension RedisConnection {
             }
         case .serve(let request, let next):
             let resume = resumption(on: eventLoop) { (response: KeyResponse) in
-                self.noteRefusal(in: response)
-                return next(response, &self.session.transaction)
+                next(response, &self.session.transaction)
             }
             api.gate.serve(request, in: client, completion: resume)
         case .evaluate(let program, let next):
@@ -139,7 +138,6 @@ extension RedisConnection {
 
     private func receive(_ response: KeyResponse, to call: Call) {
         guard let context else { return }
-        noteRefusal(in: response)
         let fits = hasRoom(for: response) || !call.step.mayReturnOldValue
         if fits, call.isProbe { return passToGate(call.step, isProbe: false, on: context.eventLoop) }
         if case .found(let object) = response, let transaction = call.step.transaction {
@@ -179,11 +177,6 @@ extension RedisConnection {
         chargeLargeAmounts()
         if let next { startWork(.serve(next), on: context.eventLoop) }
         advanceSoon()
-    }
-
-    private func noteRefusal(in response: KeyResponse) {
-        guard case .failed(let failure) = response, case .unsupported(.atomicOperations, _) = failure else { return }
-        api.refusals.note(Refusal("an atomic command", because: "\(failure)"), of: session.client)
     }
 
     private func hasRoom(for response: KeyResponse) -> Bool {

@@ -28,7 +28,7 @@ extension ClientFailure {
     /// Whether the same request would fail at any node, and at any later time.
     var endsFeed: Bool {
         switch self {
-        case .failed(.invalid), .failed(.unsupported), .failed(.unattainable), .failed(.tooLarge), .invalid, .tooLarge,
+        case .failed(.invalid), .failed(.unattainable), .failed(.tooLarge), .invalid, .tooLarge,
             .cancelled, .closed:
             true
         case .failed, .unreachable, .noAnswer, .malformedAnswer, .busy: isDenied

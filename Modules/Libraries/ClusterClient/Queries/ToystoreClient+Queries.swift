@@ -7,9 +7,8 @@ extension ToystoreClient {
     /// Gets a page of keys in their order. If its node fails, the request is sent to another one.
     public func perform(_ request: RangeRequest) async throws(ClientFailure) -> RangePage {
         try KeyQuery.range(request).check()
-        let answer: Answer = try await query(
-            Question(kind: .keys, deadline: deadline(of: request.options), isLocal: request.options.namesLocalQuorum) {
-                terms, payload in
+        let answer: Answer = try await ask(
+            Question(kind: .keys, deadline: deadline(of: request.options)) { terms, payload in
                 var request: RangeRequest = request
                 terms.apply(to: &request.options)
                 KeyQuery.range(request).encode(into: &payload)
@@ -27,7 +26,7 @@ extension ToystoreClient {
         do throws(ClientFailure) {
             try KeyQuery.changes(request).check()
             let timeout: Duration = configuration.timeout
-            answer = try await query(
+            answer = try await ask(
                 Question(kind: .keys, target: .feed, deadline: deadline(after: timeout).advanced(by: request.wait)) {
                     terms, payload in
                     var request: ChangesRequest = request
@@ -41,18 +40,6 @@ extension ToystoreClient {
         case .changes(let listed): return ChangePage(listed)
         case .resync(let reason): throw .resync(reason)
         case .range, .key, .failed, nil: throw .failed(answer.malformed(.invalid("answer to a feed")))
-        }
-    }
-
-    private func query(_ question: Question) async throws(ClientFailure) -> Answer {
-        do {
-            return try await ask(question)
-        } catch {
-            guard case .failed(.invalid(let reason)) = error,
-                reason.hasPrefix("a message of kind \(FrameKind.keys.rawValue) was rejected")
-            else { throw error }
-            throw .failed(
-                .unsupported(.keyQueries, "the node runs an earlier release that lacks them; upgrade all members"))
         }
     }
 }

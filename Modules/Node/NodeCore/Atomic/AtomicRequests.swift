@@ -26,7 +26,6 @@ struct AtomicRequests {
     /// Passes an operation that this node coordinates to the proposer of its key.
     mutating func submit(_ operation: AtomicOperation, _ assignment: Assignment, _ context: inout ShardContext) {
         let put: ReceivedPut = assignment.put
-        if let failure = context.view.refusal(of: operation) { return context.fail(put, with: failure) }
         guard let slot = submitted.insert(assignment) else { return context.fail(put, with: context.busy) }
         let ring: HashRing = context.view.ring
         let site: String? = put.origin(in: context).flatMap(ring.index).map { ring.members[Int($0)].effectiveZone }

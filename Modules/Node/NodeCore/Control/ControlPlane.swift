@@ -195,11 +195,9 @@ public final class ControlPlane: StateMachine {
     }
 
     /// Moves the cluster to a later role, which the view shows once it is on disk. It does nothing while the node may
-    /// not know the members, or if one of them could not read the role.
+    /// not know the members.
     package func advance(to role: ClusterRole, at now: Instant, into effects: inout Effects<ControlEffect>) {
-        guard !cluster.startup.awaitsPeers, Capabilities.snapshots.refusal(by: cluster.merged.records) == nil else {
-            return
-        }
+        guard !cluster.startup.awaitsPeers else { return }
         cluster.durable.advance(to: role)
         cluster.durable.write(into: &effects)
         settle(at: now, into: &effects)

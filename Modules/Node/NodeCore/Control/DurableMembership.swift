@@ -12,13 +12,9 @@ import StateMachines
 /// crashed could forget a change that others already rely on, and acknowledge writes that no reader finds.
 struct DurableMembership {
     /// The membership on disk.
-    private(set) var current: Membership {
-        didSet { areExtensionsRead = Self.areExtensionsRead(in: current) }
-    }
+    private(set) var current: Membership
     /// The current membership with all changes that wait for the disk.
     private(set) var pending: Membership
-    /// Whether every member announces that it reads extension fields. Datagrams have them only then.
-    private(set) var areExtensionsRead: Bool
     /// When to retry after a failure.
     private(set) var nextDeadline: Instant?
 
@@ -32,12 +28,7 @@ struct DurableMembership {
     init(_ membership: Membership, retryDelay: Duration) {
         current = membership
         pending = membership
-        areExtensionsRead = Self.areExtensionsRead(in: membership)
         self.retryDelay = retryDelay
-    }
-
-    private static func areExtensionsRead(in membership: Membership) -> Bool {
-        membership.records.allSatisfy { $0.effectiveState == .removed || $0.supports(.extensionFields) }
     }
 
     /// Whether all changes are on disk.

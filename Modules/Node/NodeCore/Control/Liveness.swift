@@ -131,8 +131,7 @@ final class Liveness {
         for effect in gossipEffects.takeAll() {
             switch effect {
             case .send(let datagram, let address):
-                let stamped = cluster.clocks.stamp(
-                    datagram, to: address, areExtensionsRead: cluster.durable.areExtensionsRead, at: now)
+                let stamped = cluster.clocks.stamp(datagram, to: address, at: now)
                 effects.emit(.send(stamped, to: address))
             case .pushPull(let state, let address):
                 effects.emit(.pushPull(state, to: address))

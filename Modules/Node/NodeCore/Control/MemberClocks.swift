@@ -27,15 +27,12 @@ struct MemberClocks {
         clock = ClusterClock(own: own)
     }
 
-    /// Returns a datagram with this node's clock if it is an acknowledgement, and remembers it if it is a ping. The
-    /// clock is an extension field, which earlier releases do not read.
-    mutating func stamp(
-        _ datagram: GossipDatagram, to address: GossipAddress, areExtensionsRead: Bool, at now: Instant
-    ) -> GossipDatagram {
+    /// Returns a datagram with this node's clock if it is an acknowledgement, and remembers it if it is a ping.
+    mutating func stamp(_ datagram: GossipDatagram, to address: GossipAddress, at now: Instant) -> GossipDatagram {
         var datagram = datagram
         switch datagram.message {
         case .acknowledgement:
-            datagram.clock = areExtensionsRead ? clock.ownTime(at: now) : 0
+            datagram.clock = clock.ownTime(at: now)
         case .ping(let sequence, _, let target, _):
             if pings.count == Self.pingLimit {
                 pings.removeFirst()

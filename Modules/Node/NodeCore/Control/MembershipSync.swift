@@ -89,7 +89,7 @@ struct MembershipSync {
             configuration: cluster.configuration.ring, clock: clock.ownTime(at: now),
             commonTime: clock.hasMajority ? clock.time(at: now) : 0, generation: generations.storedGeneration,
             membership: cluster.membership)
-        answer.isCatchingUp = cluster.view.hasAtomicOperations && !background.machines.catchUp.doubted.isEmpty
+        answer.isCatchingUp = !background.machines.catchUp.doubted.isEmpty
         answer.vitals = sickness.vitals
         answer.evictionSeconds = cluster.configuration.evictAfter.map { UInt32(clamping: $0.components.seconds) }
         effects.emit(.answerExchange(answer, caller))

@@ -39,7 +39,7 @@ struct VoterWatch {
     /// copies. While all can be reached, catching up ends by itself. O(partitions).
     func lacksVoters(in view: ClusterView) -> Bool {
         if PlantedBug.quorumCountsNonVoters.isPlanted { return false }
-        guard view.hasAtomicOperations, !abstaining.isEmpty || view.standing.doubted != nil else { return false }
+        guard !abstaining.isEmpty || view.standing.doubted != nil else { return false }
         let others: [MemberIndex] = abstaining.compactMap { view.ring.index(of: $0) }
         return view.ring.partitions.contains { partition in
             !view.ring.replicas(of: partition).allSatisfy { view.isReachable($0) }

@@ -3,8 +3,6 @@ import StateMachines
 /// What a member announces of its distance, as its gossip metadata (<doc:NearMembers>).
 ///
 ///     reach 4 · then, once it has been far: whether it is far 1 · start 8 · pause 4
-///
-/// Release 0.7 reads only the reach.
 struct DistanceNotice: Equatable {
     /// The round trip in which the member gets a majority, in milliseconds; 0 if that is near.
     var reach: UInt32 = 0

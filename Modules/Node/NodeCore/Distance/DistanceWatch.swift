@@ -47,7 +47,6 @@ struct DistanceWatch {
     /// - Parameter wall: The common time, in milliseconds since 1970.
     mutating func review(_ view: ClusterView, by gossip: SWIM, wall: UInt64, at now: Instant) -> ByteBuffer? {
         (distances.far, distances.changes) = ([], [])
-        guard view.hasFarMembers else { return nil }
         let (members, before): ([NodeID], DistanceNotice) = (view.ring.members.map(\.id).sorted(), own)
         let notices: [DistanceNotice] = members.map { node in
             node == view.own ? own : DistanceNotice(gossip.member(node)?.metadata ?? ByteBuffer())

@@ -27,7 +27,7 @@ struct RegisterCheck: Sendable {
 
     /// Returns the partitions of this node whose keys can pass.
     static func partitions(in view: TransferView) -> PartitionSet {
-        view.owned.intersection(view.held).filtered { hasHalf(of: view.holders(of: $0)) { canAsk($0, in: view) } }
+        view.owned.intersection(view.held).filtered { hasHalf(of: view.holders(of: $0)) { view.isReachable($0) } }
     }
 
     /// The first question for each replica, in the order of the members.
@@ -40,7 +40,7 @@ struct RegisterCheck: Sendable {
                 shares[node, default: []].append(OfferRequest.Entry(entry))
             }
         }
-        return view.members.filter { Self.canAsk($0, in: view) }.compactMap { node in
+        return view.members.filter { view.isReachable($0) }.compactMap { node in
             shares[node].map { (node, .missing($0)) }
         }
     }
@@ -72,10 +72,6 @@ struct RegisterCheck: Sendable {
         default:
             return nil
         }
-    }
-
-    private static func canAsk(_ node: NodeID, in view: TransferView) -> Bool {
-        view.isReachable(node) && view.supports(.antiEntropy, at: node)
     }
 
     private static func hasHalf(of holders: [NodeID], where counts: (NodeID) -> Bool) -> Bool {

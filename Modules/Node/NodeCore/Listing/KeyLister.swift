@@ -152,9 +152,6 @@ struct Lister<Draft: ListingDraft>: StateMachine {
 
     private func refusal(of request: Draft.Request) -> RequestFailure? {
         if let flaw = Draft.refusal(of: request, in: view) { return flaw }
-        if let refusal = view.refusalOfLocalQuorums, configuration.read(for: Draft.options(of: request)) == .local {
-            return .invalid(refusal)
-        }
         return waiting.count < configuration.waitingLimit ? nil : Self.busy
     }
 }

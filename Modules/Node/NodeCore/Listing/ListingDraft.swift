@@ -11,9 +11,6 @@ protocol ListingDraft {
     associatedtype Scanned: ScanAnswer
     associatedtype Page: Equatable & Sendable
 
-    /// What a member needs to answer a scan.
-    static var capability: Capabilities { get }
-
     static func options(of request: Request) -> RequestOptions
 
     /// Returns why a request is rejected under a view, or `nil` if it is valid.

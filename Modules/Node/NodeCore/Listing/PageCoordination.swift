@@ -120,7 +120,6 @@ struct PageCoordination<Draft: ListingDraft> {
         // Half of the time at most, so that the next round has some too.
         alarm = now.advanced(by: min(configuration.patience * attempts, now.duration(to: deadline) / 2))
         for (member, scan) in draft.plan(part) where view.isReachable(member) {
-            guard view.ring.members[Int(member)].supports(Draft.capability) else { continue }
             outstanding.insert(member)
             let ticket = ListingTicket(request: number, round: round, member: member)
             effects.emit(.scan(scan, at: view.id(of: member), epoch: view.ring.epoch, ticket))

@@ -10,7 +10,6 @@ extension ScannedKeys: ScanAnswer {}
 
 /// A page in the order of the tokens.
 struct PageDraft: ListingDraft {
-    static let capability: Capabilities = .listing
     /// The maximum number of partitions in a page, which limits the time to plan and to check it.
     static let partitionLimit: UInt32 = 4096
 

@@ -10,7 +10,6 @@ extension ScannedRange: ScanAnswer {}
 
 /// A page in the order of the keys. Any partition may have its next key, so it needs a quorum of each.
 struct RangeDraft: ListingDraft {
-    static let capability: Capabilities = .keyQueries
     /// The size after which a page ends, in bytes.
     static let byteLimit: Int = 4 << 20
 

@@ -24,8 +24,7 @@ public enum ControlRequest: Sendable {
     /// Writes the payload of the frame.
     public func encode(into buffer: inout ByteBuffer) {
         switch self {
-        // Only replies have extension fields.
-        case .exchange(let exchange): exchange.encode(into: &buffer, isExtended: false)
+        case .exchange(let exchange): exchange.encode(into: &buffer)
         case .handoff(let request): request.encode(into: &buffer)
         case .statistics(let request): request.encode(into: &buffer)
         }
@@ -53,14 +52,13 @@ public enum ControlResponse: Sendable {
         }
     }
 
-    /// Writes the payload of the frame. It has extension fields if `isExtended` is `true`: set this only if the
-    /// receiver reads them.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the payload of the frame.
+    public func encode(into buffer: inout ByteBuffer) {
         switch self {
-        case .exchange(let exchange): exchange.encode(into: &buffer, isExtended: isExtended)
-        case .handoff(let response): response.encode(into: &buffer, isExtended: isExtended)
+        case .exchange(let exchange): exchange.encode(into: &buffer)
+        case .handoff(let response): response.encode(into: &buffer)
         case .pushPull(let reply): reply.encode(into: &buffer)
-        case .statistics(let statistics): statistics.encode(into: &buffer, isExtended: isExtended)
+        case .statistics(let statistics): statistics.encode(into: &buffer)
         }
     }
 }

@@ -101,12 +101,7 @@ package final class QueryPlane {
 
     /// Why this node serves no query now, or `nil` if it does.
     private var refusal: RequestFailure? {
-        guard view.ownIndex != nil else {
-            return .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)
-        }
-        return Capabilities.keyQueries.refusal(by: view.ring.members).map {
-            .unsupported(.keyQueries, $0)
-        }
+        view.ownIndex == nil ? .unavailable(required: 1, available: 0, missing: [], outcome: .notApplied) : nil
     }
 
     private func begin(_ query: KeyQuery, client: UInt64) {

@@ -58,7 +58,7 @@ final class ReapResponder {
     func addingNodeState(to survey: StoreSurvey) -> StoreSurvey {
         var survey: StoreSurvey = survey
         survey.incidents &+= firstIncident
-        if cluster.view.hasAtomicOperations { survey.adoptedEpoch = cluster.adopted.epoch }
+        survey.adoptedEpoch = cluster.adopted.epoch
         return survey
     }
 

@@ -46,7 +46,7 @@ public struct AnsweredRequest: Hashable, Sendable {
                 switch response {
                 case .found, .absent, .written, .returned: .ok
                 case .failed(.invalid), .failed(.tooLarge), .failed(.unattainable), .failed(.denied),
-                    .failed(.unsupported), .failed(.timeIsDisputed), .failed(.valueIsStructured):
+                    .failed(.timeIsDisputed), .failed(.valueIsStructured):
                     .invalid
                 case .failed(.preconditionFailed), .failed(.tooManySiblings): .conflict
                 case .failed(.busy): .busy

@@ -18,9 +18,6 @@ extension Membership {
         case .notAMember: return "\(member) is not a member any more"
         case .notJoining: return "only a node that is joining or waits can take the place of \(member)"
         case .replacesAnother: return "the new node already takes the place of another member"
-        case .oldRelease(let id):
-            return Capabilities.directives.refusal(by: records.filter { $0.id == id })
-                ?? "the release of \(name(of: id)) is changing: try again"
         case .leaving: return "\(member) is leaving, so its weight and zone do not matter"
         case .beingRemoved:
             return "\(member) is removed as soon as others have its copies, which cannot be changed"

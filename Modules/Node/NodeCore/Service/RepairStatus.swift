@@ -80,7 +80,7 @@ public struct RepairStatus: Hashable, Sendable, Codable {
     public var reapBlockedBy: [String]
     /// The reports of the members, sorted by name.
     public var members: [Report]
-    /// The names of the members that have not reported, because they are down or run a release before 0.3.
+    /// The names of the members that have not reported, because they are down.
     public var unreported: [String]
     /// The answer to ``RepairRequest/loss``.
     package var loss: StoreLoss?

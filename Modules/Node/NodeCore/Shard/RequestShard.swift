@@ -219,9 +219,6 @@ package struct RequestShard: StateMachine {
         if let loss = view.loss(of: read.request.key) { return read.recipient.fail(with: loss, &context) }
         let token: Token = view.ring.tokenSpace.token(of: read.request.key)
         let plan: ReplicaPlan = context.plan(for: token, isLocal: read.request.options.readsLocally)
-        if read.request.options.readsLocally, let refusal = view.refusalOfLocalQuorums {
-            return read.recipient.fail(with: .invalid(refusal), &context)
-        }
         if !plan.map.owners.isEmpty, let flaw = read.request.options.flawOfRead(owners: plan.map.owners.count) {
             return read.recipient.fail(with: flaw, &context)
         }

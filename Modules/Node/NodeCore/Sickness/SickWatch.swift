@@ -44,7 +44,7 @@ final class SickWatch {
         while let first = held.first, first.end <= now { held.removeFirst() }
         let view = cluster.view
         // The disk of a new member is busy with transfers.
-        guard cluster.startup.hasStarted, view.hasExtensionFields, view.ownIndex != nil, !cluster.isNew else {
+        guard cluster.startup.hasStarted, view.ownIndex != nil, !cluster.isNew else {
             return check = SelfCheck()
         }
         guard check.advance(lost: lostMembers, at: now) else { return }

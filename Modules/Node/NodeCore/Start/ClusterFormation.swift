@@ -172,8 +172,7 @@ public struct ClusterFormation: StateMachine, Sendable {
             guard followers.count + 1 >= expected else { return }
             hasBegun = true
             var founders: [Member] = [member] + followers.map(\.member)
-            // Otherwise the upgrade of the last one would move partitions.
-            if founders.allSatisfy({ $0.supports(.balancedTables) }) { founders[0].chooseBalancedTables() }
+            founders[0].chooseBalancedTables()
             effects.emit(.begin(configuration.with(clusterID: record.clusterID), Membership(founders)))
             return
         }

@@ -89,6 +89,8 @@ public struct NodeStart: Hashable, Sendable {
                 remarks.append(.otherName(seed: report.seed, name: name, cluster: cluster))
             case .silent(let reason):
                 remarks.append(.silent(seed: report.seed, reason: reason))
+            case .tooOld(let reason):
+                remarks.append(.tooOld(seed: report.seed, reason: reason))
             case .itself, .new:
                 break
             }
@@ -109,6 +111,7 @@ public struct NodeStart: Hashable, Sendable {
             return .createCluster
         }
         var joined: (index: Int, configuration: RingConfiguration)?
+        var tooOld: SeedProblem?
         for (index, report) in seeds.enumerated() {
             switch report.finding {
             case .otherName(let name):
@@ -121,11 +124,15 @@ public struct NodeStart: Hashable, Sendable {
                 if joined == nil || !isStarting {
                     joined = (index, configuration)
                 }
+            case .tooOld(let reason):
+                tooOld = tooOld ?? .tooOld(seed: report.seed, reason: reason)
             case .itself, .new, .silent:
                 break
             }
         }
         guard let joined else {
+            // Such a seed may be a member, beside whose cluster new nodes must not create another.
+            if let tooOld { return .wait(tooOld) }
             if expected != nil { return .createClusterTogether }
             let silent = seeds.compactMap { report -> SeedProblem? in
                 guard case .silent(let reason) = report.finding else { return nil }

@@ -5,6 +5,8 @@ public import StateMachines
 public enum SeedProblem: Hashable, Sendable {
     /// The seed does not answer, or its name does not resolve.
     case silent(seed: String, reason: String)
+    /// The seed runs a release that this node refuses.
+    case tooOld(seed: String, reason: String)
     /// The seed is a member that is starting itself.
     case starting(seed: String)
     /// No seed has joined a cluster yet. One of them may be this node.
@@ -18,7 +20,7 @@ public enum SeedProblem: Hashable, Sendable {
     public var isForeign: Bool {
         switch self {
         case .otherName, .otherCluster: true
-        case .silent, .starting, .noMember: false
+        case .silent, .tooOld, .starting, .noMember: false
         }
     }
 }
@@ -29,6 +31,8 @@ extension SeedProblem: CustomStringConvertible {
         switch self {
         case .silent(let seed, let reason):
             "\(seed) does not answer: \(reason)"
+        case .tooOld(let seed, let reason):
+            "\(seed) runs an earlier release; \(reason)"
         case .starting(let seed):
             "\(seed) is a member of the cluster and is starting"
         case .noMember(let seeds):

@@ -12,6 +12,8 @@ public struct SeedReport: Hashable, Sendable {
         case otherName(String)
         /// The seed is a new node that has not joined a cluster yet.
         case new
+        /// The seed runs a release that this node refuses, for this reason.
+        case tooOld(String)
         /// The seed did not answer, or its name does not resolve, for this reason.
         case silent(String)
     }

@@ -42,7 +42,7 @@ struct NodeCondition {
     }
 
     /// The number of partitions in which this node does not vote.
-    var catchingUpCount: Int { cluster.view.hasAtomicOperations ? machines.catchUp.doubted.count : 0 }
+    var catchingUpCount: Int { machines.catchUp.doubted.count }
 
     func readiness(acceptsWrites: Bool, failure: StorageFailure?) -> Readiness {
         let isServing = hasData(acceptsWrites: acceptsWrites)

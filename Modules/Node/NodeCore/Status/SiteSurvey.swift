@@ -32,7 +32,7 @@ struct SiteSurvey {
         names.map { name in
             var site = SiteStatus(name: name, reachable: !cut.contains(name), localQuorum: hasLocalQuorum(in: name))
             for member in members where member.effectiveZone != name {
-                if statistics[member.id] == nil || !member.supports(.localQuorums) { site.allReported = false }
+                if statistics[member.id] == nil { site.allReported = false }
                 guard let backlog = statistics[member.id]?.backlogs.first(where: { $0.zone == name }) else { continue }
                 site.pendingWrites += Int(UInt32(clamping: backlog.writes))
                 site.behindSeconds = max(site.behindSeconds, Int(clamping: backlog.seconds))

@@ -144,8 +144,7 @@ final class BackgroundWork {
     /// Their summaries show whether it has arrived.
     func broadcast(_ command: RepairCommand, at now: Instant, into effects: inout Effects<ControlEffect>) {
         let view = cluster.published
-        for node in view.members
-        where node != view.own && view.isReachable(node) && view.supports(.antiEntropy, at: node) {
+        for node in view.members where node != view.own && view.isReachable(node) {
             effects.emit(.handoff(.direct(command, epoch: view.epoch), to: node, .transfer(.repair, .ignored)))
         }
         notify(.directed(command), at: now, into: &effects)
@@ -163,7 +162,7 @@ final class BackgroundWork {
             case .send(.reap(let request, let epoch), cluster.own, let ticket):
                 serveOwn(request, under: epoch, ticket, at: now, into: &effects)
             case .send(let request, let node, let ticket):
-                effects.emit(.handoff(addingPlacement(to: request, for: node), to: node, .transfer(kind, ticket)))
+                effects.emit(.handoff(addingPlacement(to: request), to: node, .transfer(kind, ticket)))
             case .store(let task, let ticket):
                 if kind == .inbound, task.promisesDisk { pacing.beginStep(.transfer(kind, ticket), at: now) }
                 // The list for a pull is cheap, and a shorter one would take more pulls.
@@ -197,14 +196,10 @@ final class BackgroundWork {
         }
     }
 
-    /// Gives a pull this node's view of its partitions, or leaves out what the member cannot read.
-    private func addingPlacement(to request: HandoffRequest, for node: NodeID) -> HandoffRequest {
+    /// Gives a pull this node's view of its partitions.
+    private func addingPlacement(to request: HandoffRequest) -> HandoffRequest {
         guard case .pull(var pull) = request else { return request }
-        if cluster.membership[node]?.supports(.knownEntries) == false {
-            pull.known = KnownEntries()
-        } else {
-            pull.placement = cluster.published.placement(of: pull.partitions)
-        }
+        pull.placement = cluster.published.placement(of: pull.partitions)
         return .pull(pull)
     }
 

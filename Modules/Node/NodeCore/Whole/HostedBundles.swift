@@ -15,10 +15,7 @@ final class HostedBundles {
     init(of node: SingleThreadedNode) {
         self.node = node
         bundles = node.shards.map { _ in ReadBundles() }
-        for shard in bundles.indices { adopt(node.view, shard: shard) }
     }
-
-    func adopt(_ view: ClusterView, shard: Int) { bundles[shard].adopt(view) }
 
     /// Keeps a request of a shard, and returns whether it belongs in a bundle.
     func add(_ request: PeerRequest, to peer: NodeID, call: CallID, shard: Int, _ effects: inout Effects<NodeEffect>)
@@ -61,7 +58,7 @@ final class HostedBundles {
     }
 
     func answered(_ frame: Frame, shard: Int) {
-        guard !frame.flags.contains(.failure) else { return bundles[shard].wasRefused() }
+        guard !frame.flags.contains(.failure) else { return }
         ReadBundles.unpack(answers: frame.payload) { node.inbox.emit(.shard(shard, .replicaResponse($0, .same))) }
     }
 

@@ -30,8 +30,6 @@ package struct NodeConfiguration: Sendable {
     package var indexByteLimit: Int?
     /// Whether reads by hash share frames, as in a server. A driver that follows single messages leaves it off.
     package var bundlesReads: Bool = false
-    /// Whether answers have extension fields. Releases before 0.2 neither write nor read them.
-    package var writesExtensions = true
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and
     /// operations that arrive during a commit wait for the next. If not, tasks are performed at once, and all
     /// operations join the next commit.

@@ -48,12 +48,12 @@ extension SingleThreadedNode {
             effects.emit(.reply(response, client: client))
         case .reply(let response, .connection(let connection, let requestID)):
             answer(.request, .reply, requestID, over: connection, into: &effects) {
-                response.encode(into: &$0, isExtended: configuration.writesExtensions)
+                response.encode(into: &$0)
             }
         case .answerPeer(let response, .connection(let connection, let requestID)):
             if bundles?.add(response, to: requestID, over: connection, &effects) == true { return }
             answer(.replica, .reply, requestID, over: connection, into: &effects) {
-                response.encode(into: &$0, isExtended: configuration.writesExtensions)
+                response.encode(into: &$0)
             }
         case .answerPeer(_, .client):
             break
@@ -181,7 +181,6 @@ extension SingleThreadedNode {
             if !store.isBatchEmpty { storage.submit(.commitOnly, .transfer(.inbound, .ignored), into: &inbox) }
         case .adopt(let view, let shard, let publication):
             inbox.emit(.shard(shard, .viewChanged(view)))
-            bundles?.adopt(view, shard: shard)
             guard let left = adoptions[publication] else { return }
             adoptions[publication] = left > 1 ? left - 1 : nil
             if left == 1 { inbox.emit(.control(.viewAdopted(view.ring.epoch))) }
@@ -235,7 +234,7 @@ extension SingleThreadedNode {
 
     func answer(_ answer: ControlResponse, to caller: ControlCaller, into effects: inout Effects<NodeEffect>) {
         self.answer(answer.kind, .reply, caller.requestID, over: caller.connection, into: &effects) {
-            answer.encode(into: &$0, isExtended: configuration.writesExtensions)
+            answer.encode(into: &$0)
         }
     }
 

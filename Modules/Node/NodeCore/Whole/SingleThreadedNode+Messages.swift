@@ -52,7 +52,7 @@ extension SingleThreadedNode {
             effects.emit(.observe(.unreadable("\(error)")))
             let failure = RequestFailure.refused(frame.kind, error)
             answer(frame.kind, [.reply, .failure], frame.requestID, over: connection, into: &effects) {
-                failure.encode(into: &$0, isExtended: configuration.writesExtensions)
+                failure.encode(into: &$0)
             }
         }
     }

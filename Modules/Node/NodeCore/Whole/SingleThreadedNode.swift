@@ -411,7 +411,7 @@ package final class SingleThreadedNode: StateMachine {
     package func farewell(over connection: UInt32, at now: Instant) -> Frame? {
         shards[Int(connection) % shards.count].farewell(at: now).map { response in
             var payload: ByteBuffer = ByteBuffer()
-            response.encode(into: &payload, isExtended: configuration.writesExtensions)
+            response.encode(into: &payload)
             return Frame(
                 header: FrameHeader(kind: .replica, flags: .reply, requestID: FrameHeader.farewellID), payload: payload)
         }

@@ -56,8 +56,7 @@ final class TableBackupDriver: TableBackupService, @unchecked Sendable {
     }
 
     var refusal: String? {
-        let ring = control.publishedView.withLock { $0.ring }
-        return ring.role == .standby ? GateRefusal.standbyReason : Capabilities.snapshots.refusal(by: ring.members)
+        control.publishedView.withLock { $0.ring.role } == .standby ? GateRefusal.standbyReason : nil
     }
 
     func perform(

@@ -49,35 +49,6 @@ extension ControlRunner {
         finishBatch()
     }
 
-    /// Exchanges memberships with a node that cannot read registers or groups, unless a member has some. This node's
-    /// own store may have none of those keys, so it asks. If one has, the exchange times out, and the next handshake is
-    /// rejected. A former member is always answered, or it could not end its departure.
-    func handle(
-        exchangeOfEarlierRelease frame: Frame, of node: NodeID, with features: ProtocolFeatures, over connection: UInt32
-    ) {
-        eventLoop.execute {
-            if self.machine.membership[node]?.effectiveState.isInRing == false {
-                return self.handle(question: frame, of: node, over: connection)
-            }
-            let view = self.machine.view
-            let lacking: Capabilities = features.contains(.registers) ? .groups : .atomicOperations
-            let mayBeInUse = view.ring.members.allSatisfy { $0.supports(lacking) }
-            let asked = view.ring.members.filter { mayBeInUse && view.isReachable($0.id) }
-            let surveys = CountdownLatch(asked.count) {
-                if self.releases.refusal(ofNodeWith: features) == nil {
-                    self.handle(question: frame, of: node, over: connection)
-                }
-            }
-            for member in asked {
-                self.ask(member.id, .survey(since: .max)) { report in
-                    if case .surveyed(let survey) = report, survey.hasRegisters { self.releases.noteRegisters() }
-                    if case .surveyed(let survey) = report, survey.hasGroups { self.releases.noteGroups() }
-                    surveys.countDown()
-                }
-            }
-        }
-    }
-
     func ask(_ question: ControlRequest, of node: NodeID, for purpose: ControlCalls.Purpose) {
         guard let number = calls.begin(purpose, to: node, at: Clock.now()) else {
             apply(ControlCalls.failure(of: purpose, to: node))

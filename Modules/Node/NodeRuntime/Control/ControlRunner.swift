@@ -23,7 +23,6 @@ final class ControlRunner: @unchecked Sendable {
     let storage: StorageRunner
     let observers: NodeObservers
     let metrics: MetricsRecorder
-    let releases: ReleaseGuard
     /// The latest view, for any thread. It changes before any shard gets the new one.
     let publishedView: Mutex<ClusterView>
     /// Whether that view is of a standby. Each request of a client reads this, so it takes no lock.
@@ -87,7 +86,6 @@ final class ControlRunner: @unchecked Sendable {
         self.storage = storage
         self.observers = observers
         self.metrics = metrics
-        releases = ReleaseGuard(of: storage.reader)
     }
 
     // MARK: - From any thread
@@ -189,13 +187,13 @@ final class ControlRunner: @unchecked Sendable {
     }
 
     func answer(_ answer: ControlResponse, to caller: ControlCaller) {
-        self.answer(caller, kind: answer.kind) { answer.encode(into: &$0, isExtended: $1) }
+        self.answer(caller, kind: answer.kind) { answer.encode(into: &$0) }
     }
 
     /// Sends a response over the connection that the request came from.
     func answer(
         _ caller: ControlCaller, kind: FrameKind,
-        _ body: @escaping @Sendable (inout ByteBuffer, _ isExtended: Bool) -> Void
+        _ body: @escaping @Sendable (inout ByteBuffer) -> Void
     ) {
         ShardRunner.owner(of: caller.connection, in: shards)?.answer(caller, kind: kind, body)
     }

@@ -73,7 +73,7 @@ final class SeedWatch: Sendable {
                         guard isUnheard, answer.finding != .itself else { continue }
                         unheard.remove(each.seed)
                         pass(answer, to: control)
-                    case .member, .otherName, .new, .silent:
+                    case .member, .otherName, .tooOld, .new, .silent:
                         break
                     }
                 }
@@ -99,13 +99,15 @@ final class SeedWatch: Sendable {
         control.receive(.exchangeAnswered(exchange, from: node))
     }
 
-    /// Returns what is wrong if a seed belongs to another cluster.
+    /// Returns what is wrong if a seed belongs to another cluster, or is too old.
     private func problem(with finding: SeedReport.Finding, of seed: Endpoint) -> SeedProblem? {
         switch finding {
         case .member(let configuration, _) where configuration.clusterID != clusterID:
             .otherCluster(seed: "\(seed)", cluster: cluster, directory: directory, isAlone: isAlone)
         case .otherName(let name):
             .otherName(seed: "\(seed)", name: name, cluster: cluster)
+        case .tooOld(let reason):
+            .tooOld(seed: "\(seed)", reason: reason)
         case .member, .itself, .new, .silent:
             nil
         }

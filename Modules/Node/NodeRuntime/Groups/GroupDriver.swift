@@ -51,10 +51,6 @@ final class GroupDriver: @unchecked Sendable {
     /// The results of those that have run on the event loop.
     private var quickResults: [BatchResult] = []
     private var view: ClusterView
-    /// Why the cluster cannot have groups yet.
-    private var refusal: GroupFailure?
-    /// Why the databases still have the limits of release 0.5.
-    private var refusalOfLargeSteps: String?
     private var nextTransferPoll: Instant = .zero
     private var nextChangeReports: [ByteBuffer: Instant] = [:]
     private var inspector: GroupInspector = GroupInspector()
@@ -153,11 +149,6 @@ final class GroupDriver: @unchecked Sendable {
     private func handle(_ input: Input, at now: Instant) {
         switch input {
         case .request(let request, let group, let client, let completion):
-            if let refusal { return completion(.notApplied(refusal)) }
-            if let refusalOfLargeSteps, request.program.readableBytes > GroupLimits.messageBytes {
-                let reason = "the request has more than \(GroupLimits.messageBytes) bytes, and \(refusalOfLargeSteps)"
-                return completion(.notApplied(GroupFailure(.tooLarge, reason)))
-            }
             clients[client] = completion
             plane.receive(
                 .requested(view.timed(request, for: group), group: group, client: client), at: now, into: &effects)
@@ -171,8 +162,6 @@ final class GroupDriver: @unchecked Sendable {
             upkeep.receive(.inspected(inspection, group: group))
         case .view(let next):
             view = next
-            refusal = next.refusalOfGroups.map { GroupFailure(.invalid, $0) }
-            refusalOfLargeSteps = Capabilities.largeSteps.refusal(by: next.ring.members)
             endpoints.update(from: next, on: peers)
             plane.receive(
                 .placementChanged { next.runners(forHead: GroupKeys.standard.head(of: $0)) }, at: now, into: &effects)
@@ -240,8 +229,7 @@ final class GroupDriver: @unchecked Sendable {
     }
 
     private var threads: BatchThreads {
-        let current = refusalOfLargeSteps == nil ? limits : limits.besideEarlierReleases
-        return BatchThreads(storage: control.storage, tokenSpace: view.ring.tokenSpace, limits: current, driver: self)
+        BatchThreads(storage: control.storage, tokenSpace: view.ring.tokenSpace, limits: limits, driver: self)
     }
 }
 

@@ -49,12 +49,11 @@ final class SnapshotService: Sendable {
 
     func serve(_ request: ReaderRequest, isAdministrator: Bool, completion: @escaping @Sendable (ReaderAnswer) -> Void)
     {
-        let members = node.control.publishedView.withLock { $0.ring.members }
-        if let reason = Capabilities.snapshots.refusal(by: members) { return completion(.refused(reason)) }
+        let memberCount = node.control.publishedView.withLock { $0.ring.members.count }
         eventLoop.execute { [self] in
             let own = desk.value ?? makeDesk()
             desk.value = own
-            own.serve(request, isAdministrator: isAdministrator, memberCount: members.count, then: completion)
+            own.serve(request, isAdministrator: isAdministrator, memberCount: memberCount, then: completion)
         }
     }
 

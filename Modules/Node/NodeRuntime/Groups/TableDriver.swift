@@ -34,9 +34,6 @@ final class TableDriver: @unchecked Sendable {
     private let replies: TableReplies
     private let warnings: Warnings
     private var groups: GroupRouter?
-    /// Why the cluster cannot have tables yet.
-    private var refusal: GroupFailure?
-    private var draftRefusal: GroupFailure?
     private var effects: Effects<TableEffect> = Effects()
     private var clients: [UInt64: Completion] = [:]
     private var lastClient: UInt64 = 0
@@ -91,18 +88,6 @@ final class TableDriver: @unchecked Sendable {
 
     // MARK: - On the event loop
 
-    private func adopt(_ view: ClusterView) {
-        refusal = Capabilities.tables.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
-        draftRefusal = Capabilities.tableDrafts.refusal(by: view.ring.members).map { GroupFailure(.invalid, $0) }
-        let areCounted = Capabilities.countedAttempts.refusal(by: view.ring.members) == nil
-        plane.capabilities.countsAttempts = areCounted
-        plane.capabilities.limitsOutputs = areCounted
-        plane.capabilities.sharesCommits = Capabilities.sharedCommits.refusal(by: view.ring.members) == nil
-        plane.capabilities.tendsTriggers = Capabilities.triggerHealth.refusal(by: view.ring.members) == nil
-        plane.capabilities.shardingRefusal = Capabilities.tableShards.refusal(by: view.ring.members)
-        plane.capabilities.streamRefusal = Capabilities.streams.refusal(by: view.ring.members)
-    }
-
     private func takeTurn() {
         eventLoop.assertInEventLoop()
         guard let groups else { return }
@@ -125,19 +110,12 @@ final class TableDriver: @unchecked Sendable {
     private func handle(_ input: Input, at now: Instant) {
         switch input {
         case .request(let request, let completion):
-            let refusal: GroupFailure? =
-                switch request {
-                case .draft, .recover: draftRefusal
-                default: self.refusal
-                }
-            if let refusal { return completion(.failure(.notApplied(refusal))) }
             lastClient += 1
             clients[lastClient] = completion
             plane.receive(.requested(request, client: lastClient), at: now, into: &effects)
         case .event(let event):
             plane.receive(event, at: now, into: &effects)
         case .view(let view):
-            adopt(view)
             warnIfDisksDiffer(among: view.ring.members, at: now)
         }
     }

@@ -50,10 +50,6 @@ struct ChannelRelay {
         _ message: ChannelMessage, in view: ClusterView, over peers: PeerConnections?, completion: @escaping Completion
     ) {
         guard let peers else { return completion(.failure(.stopped)) }
-        if let refusal = (message.audience == .shared ? Capabilities.channels : .groups).refusal(by: view.ring.members)
-        {
-            return completion(.failure(.invalid("publishing: \(refusal)")))
-        }
         let mayWait = message.audience == .atomic
         if openByteCount < Self.byteLimit, waiting.isEmpty || !mayWait {
             send(message, in: view, over: peers, completion: completion)

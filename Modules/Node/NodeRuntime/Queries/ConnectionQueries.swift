@@ -35,7 +35,7 @@ final class ConnectionQueries: Sendable {
         do {
             let begun: OpenQuery = try gate.begin(query, in: client) { [self] answer in
                 _ = open.withLock { $0.queries.removeValue(forKey: number) }
-                control.answer(caller, kind: .keys) { buffer, _ in answer.encode(into: &buffer) }
+                control.answer(caller, kind: .keys) { buffer in answer.encode(into: &buffer) }
             }
             // It may have been answered already.
             open.withLock { if $0.queries[number] != nil { $0.queries[number] = begun } }

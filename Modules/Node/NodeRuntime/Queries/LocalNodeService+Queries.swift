@@ -86,7 +86,7 @@ extension ControlRunner {
     func answer(_ question: RedisQuestion, for caller: ControlCaller) {
         eventLoop.execute {
             let answer: RedisAnswer = self.channels.polls.answer(question)
-            self.answer(caller, kind: .redis) { buffer, _ in answer.encode(into: &buffer) }
+            self.answer(caller, kind: .redis) { buffer in answer.encode(into: &buffer) }
         }
     }
 
@@ -107,7 +107,7 @@ extension ControlRunner {
     func deliver(_ message: ChannelMessage, for caller: ControlCaller) {
         eventLoop.execute {
             let count: Int = self.channels.deliver(message)
-            self.answer(caller, kind: .channel) { buffer, _ in buffer.writeNumber(count) }
+            self.answer(caller, kind: .channel) { buffer in buffer.writeNumber(count) }
         }
     }
 }

@@ -84,7 +84,7 @@ final class QueryRunner: @unchecked Sendable {
             }
             if outcome != .queued { handle(.notSent(requestID: requestID)) }
         case .answer(let answer, let caller):
-            control.answer(caller, kind: .member) { buffer, _ in answer.encode(into: &buffer) }
+            control.answer(caller, kind: .member) { buffer in answer.encode(into: &buffer) }
         case .read(let read):
             control.storage.readAfterCommit { reader in
                 control.receive(query: .read(reader.map(read.perform) ?? .failed, for: read.requester))

@@ -46,9 +46,8 @@ struct RedisPolls {
         lastNumber += 1
         var poll: Poll = Poll(completion: completion)
         let reachable: [Member] = view.ring.members.filter { $0.id != view.own && view.isReachable($0.id) }
-        poll.result.failure = Capabilities.redisPolls.refusal(by: reachable).map { .invalid("asking all nodes: \($0)") }
         add(answer(question), of: view.own, to: &poll)
-        for member in reachable where member.supports(question == .candidate ? .sentinels : .redisPolls) {
+        for member in reachable {
             let call: (UInt64, MissingMember) = (lastNumber, MissingMember(id: member.id, name: member.name))
             guard peers.queuedByteCount(for: member.id) < ChannelRelay.queueLimit,
                 let id = calls.begin(call, to: member.id, until: Clock.now().advanced(by: Self.patience))

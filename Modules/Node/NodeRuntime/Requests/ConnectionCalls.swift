@@ -42,7 +42,7 @@ struct ConnectionCalls {
         let completion: @Sendable (ByteBuffer) -> Void = { [control] answer in
             // First, because the client's next frame needs the room.
             claim.end()
-            control.answer(caller, kind: .group) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+            control.answer(caller, kind: .group) { buffer in buffer.writeImmutableBuffer(answer) }
         }
         if SalvageRequest.matches(payload) {
             let request = try SalvageRequest(decoding: payload)
@@ -67,7 +67,7 @@ struct ConnectionCalls {
         return failure { () throws(GateRefusal) in
             try service.serve(request, in: client, on: eventLoop) { [control] answer in
                 claim.end()
-                control.answer(caller, kind: .apply) { buffer, _ in answer.encode(into: &buffer) }
+                control.answer(caller, kind: .apply) { buffer in answer.encode(into: &buffer) }
             }
         }
     }
@@ -83,7 +83,7 @@ struct ConnectionCalls {
         origin.offersDrafts = true
         let api = DynamoAPI(behind: service.gate)
         api.call(operation, body: payload, from: origin, in: waitingClient, on: eventLoop) { [control] reply in
-            control.answer(caller, kind: .table) { buffer, _ in
+            control.answer(caller, kind: .table) { buffer in
                 buffer.writeInteger(UInt16(reply.status))
                 buffer.writeImmutableBuffer(reply.body)
             }
@@ -97,7 +97,7 @@ struct ConnectionCalls {
         let request = try ClusterRequest(decoding: &payload)
         return failure { () throws(GateRefusal) in
             try service.answer(request, ofPeer: isPeer, in: client) { [control] json in
-                control.answer(caller, kind: .query) { buffer, _ in buffer.writeImmutableBuffer(json) }
+                control.answer(caller, kind: .query) { buffer in buffer.writeImmutableBuffer(json) }
             }
         }
     }
@@ -109,7 +109,7 @@ struct ConnectionCalls {
         return failure { () throws(GateRefusal) in
             try service.serve(request, in: client) { [control] response in
                 claimed?.end()
-                control.answer(caller, kind: .backup) { buffer, _ in response.encode(into: &buffer) }
+                control.answer(caller, kind: .backup) { buffer in response.encode(into: &buffer) }
             }
         }
     }
@@ -118,7 +118,7 @@ struct ConnectionCalls {
         let request = try ReaderRequest(packed: payload)
         return failure { () throws(GateRefusal) in
             try service.serve(request, byteCount: payload.readableBytes, in: waitingClient) { [control] answer in
-                control.answer(caller, kind: .snapshot) { buffer, _ in buffer.writeImmutableBuffer(answer) }
+                control.answer(caller, kind: .snapshot) { buffer in buffer.writeImmutableBuffer(answer) }
             }
         }
     }
@@ -129,7 +129,7 @@ struct ConnectionCalls {
         let command = try SecurityCommand(decoding: &payload)
         return failure { () throws(GateRefusal) in
             try service.run(command, in: client) { [control] answer in
-                control.answer(caller, kind: .security) { buffer, _ in answer.encode(into: &buffer) }
+                control.answer(caller, kind: .security) { buffer in answer.encode(into: &buffer) }
             }
         }
     }
@@ -139,7 +139,7 @@ struct ConnectionCalls {
         let ledger = try AccessLedger(decoding: &payload)
         try payload.decodeExtensions("ledger")
         service.security?.answer(ledger) { [control] reply in
-            control.answer(caller, kind: .ledger) { buffer, _ in reply.encode(into: &buffer) }
+            control.answer(caller, kind: .ledger) { buffer in reply.encode(into: &buffer) }
         }
     }
 

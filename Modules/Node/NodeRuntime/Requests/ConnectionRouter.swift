@@ -26,14 +26,9 @@ final class ConnectionRouter: Sendable {
 
     /// Returns why a connection is rejected, or `nil` to admit it.
     func refusal(of hello: Hello) -> HandshakeRefusal? {
-        if let control = runningNode.withLock({ hello.role == .peer || $0?.admitsClients == true ? $0?.control : nil })
-        {
-            // Any other node may be a former member, which has to learn of that, and to hand over its copies.
-            let isMember = control.publishedView.withLock { $0.ring.index(of: hello.nodeID) != nil }
-            guard hello.role == .peer, isMember || hello.features.contains(.inquiry) else { return nil }
-            return control.releases.refusal(ofNodeWith: hello.features)
-        }
-        guard !hello.features.contains(.inquiry) else { return nil }
+        if hello.role == .peer, let refusal = hello.features.refusalOfPeer { return refusal }
+        let isServed: Bool = runningNode.withLock { hello.role == .peer ? $0 != nil : $0?.admitsClients == true }
+        guard !isServed, !hello.features.contains(.inquiry) else { return nil }
         return .other("it is starting, and does not take part in its cluster yet")
     }
 

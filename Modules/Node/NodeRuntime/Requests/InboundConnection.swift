@@ -44,8 +44,6 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Whether the remote end is a node.
     let isPeer: Bool
-    private let readsCongestion: Bool
-    private var features: ProtocolFeatures { connection.remote?.features ?? [] }
     private var readsFarewell: Bool { connection.remote?.features.contains(.farewell) ?? false }
     private let node: NodeID
     /// The login, and whether it has proved to be a member; `nil` if the node has no secret.
@@ -70,7 +68,6 @@ final class InboundConnection: RPCConnectionDelegate {
         self.service = service
         self.observers = observers
         isPeer = connection.remote?.role == .peer
-        readsCongestion = connection.remote?.features.contains(.congestion) ?? false
         node = connection.remote?.nodeID ?? .zero
         login = service.security == nil ? nil : connection.channel.flatMap(NodeGuard.login)
         line = service.gate.openLine(on: connection.eventLoop)
@@ -81,19 +78,18 @@ final class InboundConnection: RPCConnectionDelegate {
         responses = ResponseWriter(to: connection, observers: observers)
     }
 
-    /// Appends the response that `body` writes, with extension fields if the remote end can read them. Returns whether
-    /// the caller must flush the connection; `false` if an earlier call has already returned `true`.
-    func reply(kind: FrameKind, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void) -> Bool {
+    /// Appends the response that `body` writes. Returns whether the caller must flush the connection; `false` if an
+    /// earlier call has already returned `true`.
+    func reply(kind: FrameKind, requestID: UInt64, _ body: (inout ByteBuffer) -> Void) -> Bool {
         let flags: FrameFlags =
-            (kind == .replica || kind == .reads) && readsCongestion && shard.isCongested
-            ? [.reply, .congestion] : .reply
+            (kind == .replica || kind == .reads) && shard.isCongested ? [.reply, .congestion] : .reply
         return responses.reply(kind: kind, flags: flags, requestID: requestID, body)
     }
 
     /// Appends the answer of a group's runner. Returns the same as ``reply(kind:requestID:_:)``.
     func reply(_ answer: GroupAnswer, requestID: UInt64) -> Bool {
         let sent = connection.queuedByteCount > service.groups.answerQueueBytes ? answer.shortened : answer
-        return reply(kind: .group, requestID: requestID) { buffer, _ in sent.encode(into: &buffer) }
+        return reply(kind: .group, requestID: requestID) { buffer in sent.encode(into: &buffer) }
     }
 
     func flush() {
@@ -118,8 +114,8 @@ final class InboundConnection: RPCConnectionDelegate {
 
     /// Closes the connection of a peer with the last response of the shard.
     func close(with farewell: PeerResponse) {
-        guard isPeer, readsFarewell else { return }
-        _ = reply(kind: .replica, requestID: FrameHeader.farewellID) { farewell.encode(into: &$0, isExtended: $1) }
+        guard isPeer else { return }
+        _ = reply(kind: .replica, requestID: FrameHeader.farewellID) { farewell.encode(into: &$0) }
         connection.close(awaitsRemote: true)
     }
 
@@ -226,8 +222,6 @@ final class InboundConnection: RPCConnectionDelegate {
             }
             shard.tracing?.begin(event, with: trace)
             shard.handle(event, at: arrival)
-        case .control where frame.kind == .exchange && !features.isSuperset(of: [.registers, .groups]):
-            control.handle(exchangeOfEarlierRelease: frame, of: node, with: features, over: id)
         case .control:
             // Of these requests, a client may only send that for statistics.
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
@@ -281,7 +275,7 @@ final class InboundConnection: RPCConnectionDelegate {
         guard connection.isOpen else { return }
         let needsFlush =
             kind == .request
-            ? reply(kind: kind, requestID: requestID) { KeyResponse.failed(failure).encode(into: &$0, isExtended: $1) }
+            ? reply(kind: kind, requestID: requestID) { KeyResponse.failed(failure).encode(into: &$0) }
             : responses.fail(kind: kind, requestID: requestID, failure)
         if needsFlush { shard.flushLater(self) }
     }

@@ -11,23 +11,19 @@ final class ResponseWriter {
     var isUnflushed: Bool = false
     private let connection: RPCConnection
     private let observers: NodeObservers
-    private let readsExtensions: Bool
 
     init(to connection: RPCConnection, observers: NodeObservers) {
         self.connection = connection
         self.observers = observers
-        readsExtensions = connection.remote?.readsExtensions ?? false
     }
 
-    /// Appends the response that `body` writes, with extension fields if the remote end can read them.
-    func reply(
-        kind: FrameKind, flags: FrameFlags, requestID: UInt64, _ body: (inout ByteBuffer, _ isExtended: Bool) -> Void
-    ) -> Bool {
+    /// Appends the response that `body` writes.
+    func reply(kind: FrameKind, flags: FrameFlags, requestID: UInt64, _ body: (inout ByteBuffer) -> Void) -> Bool {
         // One write can wake all feeds of a client, whose pages would overflow the queue and end the connection.
         if kind == .keys, connection.queuedByteCount > ConnectionQueries.queueLimit {
             return fail(kind: kind, requestID: requestID, .busy(retryAfterMilliseconds: 50))
         }
-        let outcome = connection.send(kind: kind, flags: flags, requestID: requestID) { body(&$0, readsExtensions) }
+        let outcome = connection.send(kind: kind, flags: flags, requestID: requestID, body)
         if case .tooLarge(let limit) = outcome {
             observers.observe(.message(.responseTooLarge(kind, limit: limit)))
             return fail(kind: kind, requestID: requestID, .tooLarge(limit: limit))
@@ -39,7 +35,7 @@ final class ResponseWriter {
 
     func fail(kind: FrameKind, requestID: UInt64, _ failure: RequestFailure) -> Bool {
         let outcome = connection.send(kind: kind, flags: [.reply, .failure], requestID: requestID) {
-            failure.encode(into: &$0, isExtended: readsExtensions)
+            failure.encode(into: &$0)
         }
         return isFirstUnflushed(after: outcome)
     }

@@ -17,7 +17,6 @@ extension ShardRunner {
     func start(view: ClusterView, dialer: PeerDialer, randomSeed: UInt64, shards: [ShardRunner], control: ControlRunner)
     {
         eventLoop.execute {
-            self.bundles.adopt(view)
             self.atomics.connect(to: shards, control: control)
             self.peers = PeerConnections(with: dialer, on: self.eventLoop, delegate: self, seed: randomSeed)
             self.peerEndpoints.update(from: view, on: self.peers)
@@ -28,7 +27,6 @@ extension ShardRunner {
     func adopt(_ view: ClusterView, completion: @escaping @Sendable () -> Void) {
         eventLoop.execute {
             self.peerEndpoints.update(from: view, on: self.peers)
-            self.bundles.adopt(view)
             self.handle(.viewChanged(view))
             self.finishBatch()
             completion()
@@ -121,7 +119,7 @@ extension ShardRunner {
     /// Sends a response over an inbound connection.
     func answer(
         _ caller: ControlCaller, kind: FrameKind,
-        _ body: @escaping @Sendable (inout ByteBuffer, _ isExtended: Bool) -> Void
+        _ body: @escaping @Sendable (inout ByteBuffer) -> Void
     ) {
         eventLoop.execute {
             guard let connection = self.inbound[caller.connection] else { return }

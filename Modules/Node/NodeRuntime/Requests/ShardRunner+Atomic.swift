@@ -59,7 +59,7 @@ extension ShardRunner: RegisterClient {
             if outcome != .queued { pendingEvents.emit(.atomic(.answered(call, .abstains))) }
         case .answer(let answer, let caller):
             guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
-            if connection.reply(kind: .consensus, requestID: requestID, { buffer, _ in answer.encode(into: &buffer) }) {
+            if connection.reply(kind: .consensus, requestID: requestID, { buffer in answer.encode(into: &buffer) }) {
                 flushLater(connection)
             }
         case .store(let task):

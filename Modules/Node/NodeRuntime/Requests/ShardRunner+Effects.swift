@@ -96,7 +96,7 @@ extension ShardRunner {
 
     func sendBundledAnswers() {
         guard let (id, bytes) = bundles.takeAnswers(), let connection = inbound[id] else { return }
-        if connection.reply(kind: .reads, requestID: 0, { buffer, _ in buffer.writeImmutableBuffer(bytes) }) {
+        if connection.reply(kind: .reads, requestID: 0, { buffer in buffer.writeImmutableBuffer(bytes) }) {
             unflushed.append(connection)
         }
     }
@@ -107,7 +107,7 @@ extension ShardRunner {
             return bundles.add(answerTo: requestID, over: id)
         }
         guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
-        if connection.reply(kind: .replica, requestID: requestID, { response.encode(into: &$0, isExtended: $1) }) {
+        if connection.reply(kind: .replica, requestID: requestID, { response.encode(into: &$0) }) {
             unflushed.append(connection)
         }
     }
@@ -131,7 +131,7 @@ extension ShardRunner {
             guard let connection = inbound[id] else { return }
             let isUnflushed = connection.reply(kind: .request, requestID: requestID) {
                 withoutExpiredValues(response, began: end.advanced(byNanoseconds: -(request?.nanoseconds ?? 0)))
-                    .encode(into: &$0, isExtended: $1)
+                    .encode(into: &$0)
             }
             if isUnflushed {
                 unflushed.append(connection)

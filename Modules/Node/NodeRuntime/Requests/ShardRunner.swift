@@ -224,7 +224,6 @@ extension ShardRunner: StoreClient {}
 extension ShardRunner: PeerConnectionsDelegate {
     func peers(_ peers: PeerConnections, received frame: Frame, from peer: NodeID) {
         if frame.kind == .reads, frame.flags.contains(.failure) {
-            bundles.wasRefused()
             return observers.observe(.unreadable("\(peer): it has refused several reads in one frame"))
         }
         if frame.kind == .reads, frame.flags.contains(.reply) {

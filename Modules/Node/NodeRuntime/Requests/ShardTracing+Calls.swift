@@ -70,9 +70,8 @@ extension ShardTracing {
         }
         // A question for the time is answered at once, so a span at the other node would not tell anything.
         let asksTime = request == .time
-        let isCarried = !asksTime && member?.supports(.extensionFields) == true
         let id = call == .ignored ? nextIgnoredCall() : call
-        guard transmit(id, isCarried ? span.carrier : nil) else {
+        guard transmit(id, asksTime ? nil : span.carrier) else {
             span.end(.error("not-sent"))
             return false
         }

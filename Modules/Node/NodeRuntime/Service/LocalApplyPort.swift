@@ -31,12 +31,7 @@ final class LocalApplyPort: ApplyPort {
     var ring: HashRing { node.control.publishedView.withLock { $0.ring } }
     var generation: ReapGeneration { node.control.publishedView.withLock { $0.generation } }
     var databases: [ByteBuffer] { DatabaseStep.groups }
-
-    /// A member of an earlier release takes only what its clients may write, and all members have the same setting.
-    var valueByteLimit: Int {
-        Capabilities.largeRestores.refusal(by: ring.members) == nil
-            ? RestoreLimits.ofStore.valueBytes : node.valueByteLimit
-    }
+    var valueByteLimit: Int { RestoreLimits.ofStore.valueBytes }
 
     func advance(to role: ClusterRole) {
         node.onControlLoop { [control = node.control] in

@@ -43,7 +43,7 @@ extension LocalNodeService {
             let (view, time) = (self.control.machine.view, self.control.storage.time.milliseconds())
             // The embedding program's question does not pass the gate.
             let isOpen: Bool = key.map { !ClosedKeys.contains($0) } ?? true
-            let asked = view.ring.members.filter { isOpen && view.isReachable($0.id) && $0.supports(.explanation) }
+            let asked = view.ring.members.filter { isOpen && view.isReachable($0.id) }
             let reports = Mutex([NodeID: CopyReport]())
             let countdown = CountdownLatch(asked.count) {
                 var explanation = KeyExplanation(

@@ -151,24 +151,6 @@ struct RPCService: Sendable {
     ) throws(GateRefusal) {
         try gate.admit(ClientOperation(.security), in: client)
         guard let security else { throw .unsupported(SecurityCommand.withoutSecret) }
-        guard
-            command.needsTables || command.needsChannelGrants
-                || command.createdToken?.grants.omitsOtherDatabases == true
-        else {
-            return security.run(command, in: client) { $0.map(completion) }
-        }
-        node.readView { view in
-            if command.needsTables, let refusal = Capabilities.tables.refusal(by: view.ring.members) {
-                return completion(SecurityAnswer(refusingBecause: "a token is for tables, and \(refusal)"))
-            }
-            if command.needsChannelGrants, let refusal = Capabilities.channelGrants.refusal(by: view.ring.members) {
-                return completion(SecurityAnswer(refusingBecause: "a token is limited to channels, and \(refusal)"))
-            }
-            // Such a member would deny the token its keys.
-            if let refusal = Capabilities.databaseGrants.refusal(by: view.ring.members) {
-                return completion(SecurityAnswer(refusingBecause: "it is for all keys of database 0, and \(refusal)"))
-            }
-            security.run(command, in: client) { $0.map(completion) }
-        }
+        security.run(command, in: client) { $0.map(completion) }
     }
 }

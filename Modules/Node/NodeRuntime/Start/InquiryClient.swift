@@ -113,7 +113,7 @@ struct InquiryClient: Sendable {
         let kept: [Answer] = answers.filter {
             switch $0.finding {
             case .silent: false
-            case .otherName: !hasMember
+            case .otherName, .tooOld: !hasMember
             case .itself, .member, .new: true
             }
         }
@@ -132,6 +132,8 @@ struct InquiryClient: Sendable {
             connection = try await RPCClientConnection.connect(to: endpoint, with: dialer, on: eventLoop)
         } catch .notConnected(.refusedByRemote(.wrongCluster(let name))) {
             return Answer(finding: .otherName(name))
+        } catch .notConnected(.refusedHere(let refusal)) {
+            return Answer(finding: .tooOld("\(refusal)"))
         } catch .notConnected(let reason) {
             return Answer(finding: .silent("\(reason)"))
         } catch {
@@ -149,7 +151,7 @@ struct InquiryClient: Sendable {
         guard node != dialer.hello.nodeID else { return Answer(finding: .itself, node: node) }
         do {
             let question = MembershipExchange(configuration: .standard, membership: Membership())
-            var reply = try await call(connection, .exchange) { question.encode(into: &$0, isExtended: false) }
+            var reply = try await call(connection, .exchange) { question.encode(into: &$0) }
             let exchange = try MembershipExchange(decoding: &reply)
             guard !exchange.configuration.belongsToCluster else {
                 let isStarting = exchange.membership.records.isEmpty

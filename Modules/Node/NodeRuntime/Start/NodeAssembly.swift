@@ -91,8 +91,7 @@ struct NodeAssembly {
             control: control, backups: backups, groups: groups, archive: archive, security: security)
         let gate: Gate = makeGate(before: service, settings, control: control, traffic: traffic)
 
-        var dialer: PeerDialer = port.dialer
-        dialer.admit = { [releases = control.releases] in releases.refusal(ofNodeWith: $0) }
+        let dialer: PeerDialer = port.dialer
         for shard in shards {
             shard.start(view: view, dialer: dialer, randomSeed: generator.next(), shards: shards, control: control)
         }

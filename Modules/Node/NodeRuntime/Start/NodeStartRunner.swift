@@ -148,9 +148,6 @@ struct NodeStartRunner {
             }
             try await rejectTakenName(in: membership, reportsDead: replaced == nil)
             let waits = configuration.joinMode == .manual && replaced == nil
-            if waits, let refusal = Capabilities.directives.refusal(by: membership.records) {
-                throw .configuration("--join manual: \(refusal)")
-            }
             let record: Member = try newRecord(waits ? .waiting : .joining, exchange.configuration)
             if !waits, replaced == nil,
                 let reason = ZoneRules.obstacle(

@@ -36,6 +36,7 @@ struct RPCPort {
 
         var dialer: PeerDialer = PeerDialer(as: hello, configuration: connections, observer: environment.observers.rpc)
         dialer.encryption = security?.encryption
+        dialer.admit = { $0.refusalOfPeer }
         self.dialer = dialer
         inquiries = InquiryClient(
             as: try Self.makeHello(for: node, configuration, features: [.inquiry, .insecure]), with: dialer,
@@ -72,7 +73,7 @@ struct RPCPort {
         do throws(DecodingFailure) {
             return try Hello(
                 role: .peer, nodeID: node, clusterName: configuration.cluster,
-                features: features.union([.extensions, .registers, .congestion, .farewell, .groups]))
+                features: features.union([.extensions, .farewell, .retired]))
         } catch {
             throw .configuration("the cluster's name must have 1 to 64 bytes: \(error)")
         }

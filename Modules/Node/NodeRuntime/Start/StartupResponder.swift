@@ -29,7 +29,7 @@ final class StartupResponder: Sendable {
         switch frame.kind {
         case .exchange:
             MembershipExchange(configuration: configuration, membership: Membership())
-                .encode(into: &answer, isExtended: false)
+                .encode(into: &answer)
         case .formation:
             guard let runner = formationRunner.withLock({ $0 }) else {
                 throw .invalid("a note to a node without --expect")
@@ -58,7 +58,7 @@ final class StartupConnection: RPCConnectionDelegate {
         } catch {
             flags.insert(.failure)
             answer.clear()
-            RequestFailure.invalid("\(error)").encode(into: &answer, isExtended: false)
+            RequestFailure.invalid("\(error)").encodeWithoutCode(into: &answer)
         }
         let outcome = connection.send(kind: frame.kind, flags: flags, requestID: frame.requestID, payload: answer)
         if outcome != .queued {

@@ -250,7 +250,7 @@ package final class GroupRows {
         try add(GroupTrees.Copy(id: id, pinnedVersion: version, root: trees.root))
     }
 
-    /// Makes a snapshot pin, under a random ID. All members must have the capability `snapshots`.
+    /// Makes a snapshot pin, under a random ID.
     ///
     /// It fails as `damaged` if the head is lost, and as `busy` without a free slot. An archive pin also fails as
     /// `full`, and as `invalid` if the program has found one with a higher term.

@@ -46,8 +46,7 @@ package struct GroupAnswer: Equatable, Sendable {
         case failed(GroupFailure)
         /// This attempt was not applied, because its ticket is void or missing.
         case needsTicket
-        /// This attempt was not applied. A runner that is at work also answers a ping with `busy`, which senders of
-        /// release 0.5 take for a pong.
+        /// This attempt was not applied. A runner that is at work also answers a ping with `busy`.
         case declined(GroupFailure)
         /// This attempt may have been applied, or may still be.
         case interrupted(GroupFailure)

@@ -105,7 +105,7 @@ package struct GroupKeys: Sendable {
             switch failure {
             case .tooLarge: .tooLarge
             case .full: .full
-            case .unsupported, .invalid: .invalid
+            case .invalid: .invalid
             default: .unavailable
             }
         // A page may be stored although its program is not applied, so the reason must not speak of an outcome.

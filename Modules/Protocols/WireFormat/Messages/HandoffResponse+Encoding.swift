@@ -24,9 +24,8 @@ extension HandoffResponse {
         case pulledLast, wanted, delivered, differentView, busy, failed, inspected, bulk
     }
 
-    /// Writes the response; pulled entries are compressed as one batch. Extension fields are only written if the
-    /// receiver reads them.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the response; pulled entries are compressed as one batch.
+    public func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .pulled(let batch):
             if let next = batch.next {
@@ -37,7 +36,7 @@ extension HandoffResponse {
             buffer.writeVarint(batch.bytesLeft)
             batch.refused.encode(into: &buffer)
             TransferEntry.encode(batch.entries, into: &buffer)
-            if isExtended, !batch.damaged.isEmpty {
+            if !batch.damaged.isEmpty {
                 buffer.writeExtension(.damagedPartitions) { batch.damaged.encode(into: &$0) }
             }
         case .bulk(let response):
@@ -61,7 +60,7 @@ extension HandoffResponse {
         case .inspected(let report):
             buffer.writeInteger(Tag.inspected.rawValue)
             report.encode(into: &buffer)
-            if isExtended, case .surveyed(let survey) = report, let epoch = survey.adoptedEpoch {
+            if case .surveyed(let survey) = report, let epoch = survey.adoptedEpoch {
                 buffer.writeExtension(.registers) { field in
                     field.writeInteger(UInt8(survey.hasRegisters ? 1 : 0))
                     epoch.encode(into: &field)

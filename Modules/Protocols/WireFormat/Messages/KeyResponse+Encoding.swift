@@ -21,9 +21,8 @@ extension KeyResponse {
         case absent, written, writtenWithObject, failed
     }
 
-    /// Writes the response, without allocations other than the buffer's. Extension fields are only written if the
-    /// receiver reads them.
-    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the response, without allocations other than the buffer's.
+    package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .found(let object):
             buffer.writeFields(byteLimit: 1 + object.encodedByteLimit) { writer in
@@ -49,10 +48,10 @@ extension KeyResponse {
                     dot: dot ?? Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1), timestamp: .zero,
                     content: .value(bytes, contentType: contentType)))
             let form: KeyResponse = dot.map { .written(dot: $0, object: carrier) } ?? .found(carrier)
-            form.encode(into: &buffer, isExtended: isExtended)
+            form.encode(into: &buffer)
         case .failed(let failure):
             buffer.writeInteger(Tag.failed.rawValue)
-            failure.encode(into: &buffer, isExtended: isExtended)
+            failure.encode(into: &buffer)
         }
     }
 

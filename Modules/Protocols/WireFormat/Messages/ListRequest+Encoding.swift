@@ -34,7 +34,7 @@ private enum Tag: UInt8 {
 }
 
 extension Result where Success == KeyPage, Failure == RequestFailure {
-    /// Writes the response. Every release that lists keys reads the extension fields of a failure.
+    /// Writes the response.
     public func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .success(let page):
@@ -48,8 +48,11 @@ extension Result where Success == KeyPage, Failure == RequestFailure {
             }
         case .failure(let failure):
             buffer.writeInteger(Tag.failure.rawValue)
-            let isExtended: Bool = if case .invalid = failure { false } else { true }
-            failure.encode(into: &buffer, isExtended: isExtended)
+            if case .invalid = failure {
+                failure.encodeWithoutCode(into: &buffer)
+            } else {
+                failure.encode(into: &buffer)
+            }
         }
     }
 

@@ -11,8 +11,7 @@ public import StateMachines
 public struct MembershipExchange: Hashable, Sendable {
     /// The configuration with which the sender's cluster was created.
     public var configuration: RingConfiguration
-    /// The sender's wall clock when it replied, in milliseconds since 1970; 0 in a request, and from a node
-    /// before version 0.2.
+    /// The sender's wall clock when it replied, in milliseconds since 1970; 0 in a request.
     public var clock: UInt64
     /// The members' common time when the sender replied, in milliseconds since 1970; 0 if it has not found a majority
     /// of the clocks to agree.
@@ -23,9 +22,9 @@ public struct MembershipExchange: Hashable, Sendable {
     package var isCatchingUp: Bool = false
     /// How the node that replies fares.
     package var vitals: Vitals?
-    /// The `--evict-after` of the node that replies, in whole seconds; `nil` for never, and before release 0.7.
+    /// The `--evict-after` of the node that replies, in whole seconds; `nil` for never.
     package var evictionSeconds: UInt32?
-    /// In a request, which has one only if all members read extension fields.
+    /// What the node that asks reports about its own sickness.
     package var sickNote: SickNote?
     /// All member records that the sender knows.
     public var membership: Membership
@@ -42,17 +41,17 @@ public struct MembershipExchange: Hashable, Sendable {
         self.membership = membership
     }
 
-    /// Writes configuration, membership and, if the receiver reads extension fields, the clocks and the generation.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes configuration, membership and extension fields.
+    public func encode(into buffer: inout ByteBuffer) {
         configuration.encode(into: &buffer)
         membership.encode(into: &buffer)
-        if isExtended, clock != 0 || commonTime != 0 {
+        if clock != 0 || commonTime != 0 {
             buffer.writeExtension(.clocks) { $0.writeMultipleIntegers(clock, commonTime) }
         }
-        if isExtended { generation.encodeField(into: &buffer) }
-        if isExtended, isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
-        if isExtended, let vitals { buffer.writeExtension(.vitals) { vitals.encode(into: &$0) } }
-        if isExtended, let evictionSeconds { buffer.writeExtension(.evictAfter) { $0.writeInteger(evictionSeconds) } }
+        generation.encodeField(into: &buffer)
+        if isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
+        if let vitals { buffer.writeExtension(.vitals) { vitals.encode(into: &$0) } }
+        if let evictionSeconds { buffer.writeExtension(.evictAfter) { $0.writeInteger(evictionSeconds) } }
         if let sickNote { buffer.writeExtension(.sickNote) { sickNote.encode(into: &$0) } }
     }
 

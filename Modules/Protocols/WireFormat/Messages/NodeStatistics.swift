@@ -43,7 +43,7 @@ public struct NodeStatistics: Hashable, Sendable {
     public var transfers: [TransferProgress]
     /// The number of the node's records that are known to be damaged.
     public var damagedRecords: UInt64 = 0
-    /// The number of deleted keys on the node's disk; `nil` from a release before 0.2, whose ``keys`` include them.
+    /// The number of deleted keys on the node's disk.
     public var tombstones: UInt64?
     /// The rate in bytes per second at which the node last received partitions; `nil` if it is not known.
     public var inboundRate: UInt64?
@@ -55,7 +55,7 @@ public struct NodeStatistics: Hashable, Sendable {
     /// The size in bytes of each partition's records on the node's disk. Empty if they were not requested
     /// (``StatisticsRequest``), and not encoded if they take more than 64 KiB.
     public var partitionSizes: [UInt64] = []
-    /// What anti-entropy and the scrub have found; `nil` if it was not requested, or from a release before 0.3.
+    /// What anti-entropy and the scrub have found; `nil` if it was not requested.
     public var repair: RepairSummary?
     /// The state of reaping. It comes with ``repair``.
     public var reaping: ReapSummary?
@@ -73,7 +73,7 @@ public struct NodeStatistics: Hashable, Sendable {
     package var expiredEarly: UInt64 = 0
     /// The databases and the busiest tables that the node's clients have used recently.
     package var usage: [DataUsage] = []
-    /// The free bytes of the node's disk beside its reserve; `nil` without a disk, or from a release before 0.7.
+    /// The free bytes of the node's disk beside its reserve; `nil` without a disk.
     package var freeBytes: UInt64?
     /// The settings that all members should share, by their names.
     package var sharedSettings: [String: UInt64] = [:]
@@ -93,8 +93,8 @@ public struct NodeStatistics: Hashable, Sendable {
         self.transfers = transfers
     }
 
-    /// Writes the statistics; extension fields are only written if the receiver reads them.
-    public func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the statistics.
+    public func encode(into buffer: inout ByteBuffer) {
         buffer.writeVarint(keys)
         buffer.writeVarint(bytes)
         buffer.writeVarint(hintsPending)
@@ -103,59 +103,59 @@ public struct NodeStatistics: Hashable, Sendable {
         for transfer in listed {
             transfer.encode(into: &buffer)
         }
-        if isExtended, damagedRecords > 0 {
+        if damagedRecords > 0 {
             buffer.writeExtension(.damagedRecords) { $0.writeVarint(damagedRecords) }
         }
-        if isExtended, let tombstones {
+        if let tombstones {
             buffer.writeExtension(.tombstones) { $0.writeVarint(tombstones) }
         }
-        if isExtended, let inboundRate {
+        if let inboundRate {
             buffer.writeExtension(.inboundRate) { $0.writeVarint(inboundRate) }
         }
-        if isExtended, partitionsToMove > 0 {
+        if partitionsToMove > 0 {
             buffer.writeExtension(.partitionsToMove) { $0.writeVarint(partitionsToMove) }
         }
-        if isExtended, !partitionSizes.isEmpty {
+        if !partitionSizes.isEmpty {
             buffer.writeExtension(.partitionSizes) { field in
                 for size in partitionSizes { field.writeVarint(size) }
             }
         }
-        if isExtended, let repair {
+        if let repair {
             buffer.writeExtension(.repair) { repair.encode(into: &$0) }
         }
-        if isExtended, let reaping {
+        if let reaping {
             buffer.writeExtension(.reaping) { reaping.encode(into: &$0) }
         }
-        if isExtended, readRepairs > 0 {
+        if readRepairs > 0 {
             buffer.writeExtension(.readRepairs) { $0.writeVarint(readRepairs) }
         }
-        if isExtended, quarantinedKeys > 0 {
+        if quarantinedKeys > 0 {
             buffer.writeExtension(.quarantinedKeys) { $0.writeVarint(quarantinedKeys) }
         }
-        if isExtended, let diskBytes {
+        if let diskBytes {
             buffer.writeExtension(.diskBytes) { $0.writeVarint(diskBytes) }
         }
-        if isExtended, let load {
+        if let load {
             buffer.writeExtension(.load) { load.encode(into: &$0) }
         }
-        if isExtended, partitionsCopied > 0 {
+        if partitionsCopied > 0 {
             buffer.writeExtension(.partitionsCopied) { $0.writeVarint(partitionsCopied) }
         }
-        if isExtended, let problems {
+        if let problems {
             buffer.writeExtension(.problems) { problems.encode(into: &$0) }
         }
-        if isExtended, expiredEarly > 0 {
+        if expiredEarly > 0 {
             buffer.writeExtension(.expiredEarly) { $0.writeVarint(expiredEarly) }
         }
-        if isExtended, !usage.isEmpty {
+        if !usage.isEmpty {
             buffer.writeExtension(.usage) { field in
                 for entry in usage { entry.encode(into: &field) }
             }
         }
-        if isExtended, let freeBytes {
+        if let freeBytes {
             buffer.writeExtension(.freeBytes) { $0.writeVarint(freeBytes) }
         }
-        if isExtended, !sharedSettings.isEmpty {
+        if !sharedSettings.isEmpty {
             buffer.writeExtension(.sharedSettings) { field in
                 for (name, value) in sharedSettings.sorted(by: { $0.key < $1.key }) {
                     field.writePrefixed(name)
@@ -163,12 +163,12 @@ public struct NodeStatistics: Hashable, Sendable {
                 }
             }
         }
-        if isExtended, !backlogs.isEmpty {
+        if !backlogs.isEmpty {
             buffer.writeExtension(.backlogs) { field in
                 for backlog in backlogs { backlog.encode(into: &field) }
             }
         }
-        if isExtended, usesLocalQuorums {
+        if usesLocalQuorums {
             buffer.writeExtension(.usesLocalQuorums) { $0.writeInteger(UInt8(1)) }
         }
     }

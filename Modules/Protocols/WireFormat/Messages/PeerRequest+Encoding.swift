@@ -13,8 +13,6 @@ import StateMachines
 //     6   coordinate             view, lease: boot ID and time of the receiver, nanoseconds, 8 bytes each; then as 5
 //     7   time
 //
-// Releases before 0.2 do not read 6 and 7.
-//
 // Extension fields: of a read or a store, the generation; of 1, the hash of the reader's copy;
 // of 2, that the write has no context; of an atomic operation, its origin; of any, a TraceCarrier.
 

@@ -18,8 +18,6 @@ import StateMachines
 //    11   time                 the node's boot ID and time
 //    12   the same copy        only to a read with a hash
 //
-// Releases before 0.2 do not read 9 to 11.
-//
 // Three tags have a second meaning, which the question tells: 5 to a read is a copy that does not vote, 10 without a
 // question is a farewell, and 1 to a write is how release 0.8 says that the write has not seen all of the copy.
 //
@@ -54,9 +52,8 @@ extension PeerResponse {
         }
     }
 
-    /// Writes the response, without allocations other than the buffer's. Extension fields are only written if the
-    /// receiver reads them.
-    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the response, without allocations other than the buffer's.
+    package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .copy(let object?):
             buffer.writeFields(byteLimit: 1 + object.encodedByteLimit) { writer in
@@ -67,20 +64,20 @@ extension PeerResponse {
             Tag.noCopy.encode(into: &buffer)
         case .nonVotingCopy(let object):
             Tag.coordinated.encode(into: &buffer)
-            (object.map(KeyResponse.found) ?? .absent).encode(into: &buffer, isExtended: isExtended)
+            (object.map(KeyResponse.found) ?? .absent).encode(into: &buffer)
         case .same:
             Tag.same.encode(into: &buffer)
         case .storedButUnseen:
             Tag.busy.encode(into: &buffer)
-            if isExtended { buffer.writeExtension(.unseen) { _ in } }
+            buffer.writeExtension(.unseen) { _ in }
         case .stored(let durable):
             (durable ? Tag.storedDurably : Tag.stored).encode(into: &buffer)
-        case .coordinated(let response, let time?) where isExtended:
+        case .coordinated(let response, let time?):
             Tag.coordinatedAt.encode(time, into: &buffer)
-            response.encode(into: &buffer, isExtended: true)
+            response.encode(into: &buffer)
         case .coordinated(let response, _):
             Tag.coordinated.encode(into: &buffer)
-            response.encode(into: &buffer, isExtended: isExtended)
+            response.encode(into: &buffer)
         case .tooLate(let time), .farewell(let time):
             Tag.tooLate.encode(time, into: &buffer)
         case .time(let time):
@@ -94,10 +91,10 @@ extension PeerResponse {
             Tag.failed.encode(into: &buffer)
         case .damaged:
             Tag.failed.encode(into: &buffer)
-            if isExtended { buffer.writeExtension(.damagedCopy) { _ in } }
+            buffer.writeExtension(.damagedCopy) { _ in }
         case .lacksRoom:
             Tag.failed.encode(into: &buffer)
-            if isExtended { buffer.writeExtension(.lacksRoom) { _ in } }
+            buffer.writeExtension(.lacksRoom) { _ in }
         }
     }
 

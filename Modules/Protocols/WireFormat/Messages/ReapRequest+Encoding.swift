@@ -24,7 +24,7 @@ extension ReapGeneration {
         guard number < 1 << 62 else { throw .invalid("generation") }
     }
 
-    /// Writes the extension field, except for the first generation. That lasts until all members read the field.
+    /// Writes the extension field, except for the first generation.
     func encodeField(into buffer: inout ByteBuffer) {
         if self != .first { buffer.writeExtension(.generation) { $0.writeVarint(number) } }
     }

@@ -36,21 +36,21 @@ extension RequestFailure {
 
     /// Which failure a text stands for. Without a code, the failure is what its tag says.
     private enum Code: UInt8 {
-        case invalid, denied, lacksAtomicOperations, lacksKeyQueries, timeIsDisputed, valueIsStructured
+        case invalid, denied
+        // Release 0.8 uses 2 and 3 for features that a member lacks. Their texts say so.
+        case timeIsDisputed = 4
+        case valueIsStructured
         /// The only one with the tag `storage`.
         case full
 
         /// Returns the failure that a text with the tag `invalid` describes.
         func failure(describedBy text: String) -> RequestFailure {
-            func reason(after empty: RequestFailure) -> String {
-                String(decoding: text.utf8.trimmingPrefix(empty.description.utf8), as: UTF8.self)
-            }
-            return switch self {
+            switch self {
             case .invalid, .full: .invalid(text)
-            case .denied: .denied(reason(after: .denied("")))
-            case .lacksAtomicOperations:
-                .unsupported(.atomicOperations, reason(after: .unsupported(.atomicOperations, "")))
-            case .lacksKeyQueries: .unsupported(.keyQueries, reason(after: .unsupported(.keyQueries, "")))
+            case .denied:
+                .denied(
+                    String(
+                        decoding: text.utf8.trimmingPrefix(RequestFailure.denied("").description.utf8), as: UTF8.self))
             case .timeIsDisputed: .timeIsDisputed
             case .valueIsStructured: .valueIsStructured
             }
@@ -61,8 +61,6 @@ extension RequestFailure {
         switch self {
         case .invalid: .invalid
         case .denied: .denied
-        case .unsupported(.atomicOperations, _): .lacksAtomicOperations
-        case .unsupported(.keyQueries, _): .lacksKeyQueries
         case .timeIsDisputed: .timeIsDisputed
         case .valueIsStructured: .valueIsStructured
         case .full: .full
@@ -71,9 +69,14 @@ extension RequestFailure {
         }
     }
 
-    /// Writes the failure, at most ``encodedByteLimit`` bytes, with the first 64 missing members. Extension fields are
-    /// only written if the receiver reads them.
-    package func encode(into buffer: inout ByteBuffer, isExtended: Bool) {
+    /// Writes the failure, at most ``encodedByteLimit`` bytes, with the first 64 missing members.
+    package func encode(into buffer: inout ByteBuffer) {
+        encodeWithoutCode(into: &buffer)
+        if let code { buffer.writeExtension(.failureCode) { $0.writeInteger(code.rawValue) } }
+    }
+
+    /// Writes all but the field that tells apart the failures which share a tag.
+    package func encodeWithoutCode(into buffer: inout ByteBuffer) {
         switch self {
         case .unavailable(let required, let available, let missing, let outcome):
             buffer.writeMultipleIntegers(Tag.unavailable.rawValue, outcome.rawValue)
@@ -83,16 +86,15 @@ extension RequestFailure {
             for member in missing.prefix(PositionSet.capacity) {
                 buffer.writeNodeID(member.id)
             }
-            if isExtended { Self.encode(missing, into: &buffer) }
+            Self.encode(missing, into: &buffer)
         case .timeout(let required, let available, let missing, let outcome):
             buffer.writeMultipleIntegers(Tag.timeout.rawValue, outcome.rawValue)
             buffer.writeNumber(required)
             buffer.writeNumber(available)
-            if isExtended { Self.encode(missing, into: &buffer) }
+            Self.encode(missing, into: &buffer)
         case .unattainable(let parameter, let required, let replicas):
             buffer.writeInteger(Tag.invalid.rawValue)
             buffer.writePrefixed(description)
-            guard isExtended else { return }
             buffer.writeExtension(.unattainable) { field in
                 field.writeInteger(parameter.rawValue)
                 field.writeNumber(required)
@@ -109,14 +111,13 @@ extension RequestFailure {
             buffer.writeNumber(limit)
         case .preconditionFailed:
             buffer.writeInteger(Tag.preconditionFailed.rawValue)
-        case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured:
+        case .invalid, .denied, .timeIsDisputed, .valueIsStructured:
             buffer.writeInteger(Tag.invalid.rawValue)
             buffer.writePrefixed(description.cut(toByteCount: Self.textByteLimit))
         case .storage(let text, let outcome), .full(let text, let outcome):
             buffer.writeMultipleIntegers(Tag.storage.rawValue, outcome.rawValue)
             buffer.writePrefixed(text.cut(toByteCount: Self.textByteLimit))
         }
-        if isExtended, let code { buffer.writeExtension(.failureCode) { $0.writeInteger(code.rawValue) } }
     }
 
     private static func encode(_ missing: [MissingMember], into buffer: inout ByteBuffer) {

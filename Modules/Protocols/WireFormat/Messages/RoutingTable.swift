@@ -21,7 +21,7 @@ public struct RoutingTable: Hashable, Sendable {
     public let epoch: RingEpoch
     /// The members that are in the ring.
     public let nodes: [Node]
-    /// The zone of each of the ``nodes``. It is empty if none has a zone, or if the table is from release 0.7.
+    /// The zone of each of the ``nodes``. It is empty if none has a zone.
     package let zones: [String]
     private let configuration: RingConfiguration
     private let replicas: [[MemberIndex]]

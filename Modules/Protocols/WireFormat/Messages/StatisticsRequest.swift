@@ -1,6 +1,6 @@
 public import StateMachines
 
-/// A request for a node's ``NodeStatistics``. It has only extension fields, which releases before 0.2 ignore here.
+/// A request for a node's ``NodeStatistics``. It has only extension fields.
 public struct StatisticsRequest: Hashable, Sendable {
     /// Whether the answer should have the size of each partition.
     public var wantsPartitionSizes: Bool

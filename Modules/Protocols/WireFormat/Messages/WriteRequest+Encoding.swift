@@ -2,7 +2,7 @@ import Coordinator
 import StateMachines
 
 // A plain write is as in PutRequest+Encoding. An atomic operation begins like one, with the options and the key. Then
-// come the byte 0x80, which releases up to 0.3 reject, and AtomicOperation+Encoding.
+// come the byte 0x80, and AtomicOperation+Encoding.
 
 extension WriteRequest {
     fileprivate static let atomicMark: UInt8 = 1 << 7

@@ -26,9 +26,8 @@ package struct DatabaseLimits: Sendable {
     let clocks: Stopwatches
     /// The limits of the shared port.
     let shared: (valueBytes: Int, time: Duration)
-    private var isRaised: Bool = false
 
-    /// Creates the limits of release 0.5, from those of the shared port.
+    /// Creates limits that equal those of the shared port.
     package init(valueBytes: Int, time: Duration, clocks: Stopwatches = .system) {
         self.valueBytes = valueBytes
         self.time = time
@@ -41,7 +40,6 @@ package struct DatabaseLimits: Sendable {
     package func raised(valueBytes chosen: Int?, time: Duration, memory: Int) -> DatabaseLimits {
         let share = min(memory / 32, 4 * Self.highestValueBytes)
         var limits = self
-        limits.isRaised = true
         limits.time = time
         limits.valueBytes = chosen ?? max(share / 4, valueBytes)
         limits.wrappedBytes = Self.wrapped(chosen ?? Self.highestValueBytes)
@@ -50,11 +48,6 @@ package struct DatabaseLimits: Sendable {
         limits.transactionBytes = max(3 * share, limits.stepBytes)
         limits.queueBytes = min(memory / 16, 1 << 30)
         return limits
-    }
-
-    /// The limits while a member lacks the capability `largeSteps`.
-    package var besideEarlierReleases: DatabaseLimits {
-        DatabaseLimits(valueBytes: min(valueBytes, shared.valueBytes), time: min(time, shared.time), clocks: clocks)
     }
 
     /// The limits for expiry and copies, which a low limit for scripts must not prevent.
@@ -71,25 +64,19 @@ package struct DatabaseLimits: Sendable {
         return limits
     }
 
-    /// The size that no element exceeds, so that all members can move it.
-    var ceilingBytes: Int { isRaised ? Self.storedBytes : GroupLimits.messageBytes }
-
     /// The flags that a refusal for ``valueBytes`` names.
     package var valueSetting: String {
-        guard isRaised else { return "--max-value-size, until all members are upgraded" }
-        return valueBytes == shared.valueBytes
+        valueBytes == shared.valueBytes
             ? "--max-value-size or --redis-atomic-value-size" : "--redis-atomic-value-size"
     }
 
     /// The flags that a refusal for the time names.
     var timeSetting: String {
-        guard isRaised else { return "--script-time-limit, until all members are upgraded" }
-        return time == shared.time ? "--script-time-limit or --redis-atomic-time-limit" : "--redis-atomic-time-limit"
+        time == shared.time ? "--script-time-limit or --redis-atomic-time-limit" : "--redis-atomic-time-limit"
     }
 
     /// Makes room for such steps in the limits of a database's batch.
     package func widen(_ group: inout GroupLimits) {
-        guard isRaised else { return }
         group.messageBytes = GroupLimits.largestMessageBytes
         group.programBytes = max(4 * stepBytes, 3 * Self.storedBytes)
         group.programAdvice = Self.stepAdvice

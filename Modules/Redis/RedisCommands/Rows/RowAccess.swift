@@ -55,7 +55,7 @@ final class RowAccess {
             "it reads more than \(limit) bytes at once: take fewer elements at a time (\(DatabaseLimits.stepAdvice))")
     }
 
-    func noteStored(_ byteCount: Int) { storedBytes = min(max(storedBytes, byteCount), limits.ceilingBytes) }
+    func noteStored(_ byteCount: Int) { storedBytes = min(max(storedBytes, byteCount), DatabaseLimits.storedBytes) }
 
     /// The size of the reply, and of what a script passes at once. Laravel's pop returns its job twice.
     var stepBytes: Int { max(limits.stepBytes, 2 * DatabaseLimits.wrapped(storedBytes)) }
@@ -71,7 +71,7 @@ final class RowAccess {
     }
 
     func check(element: ByteBuffer) throws(GroupFailure) {
-        let moved = min(DatabaseLimits.wrapped(storedBytes), limits.ceilingBytes)
+        let moved = min(DatabaseLimits.wrapped(storedBytes), DatabaseLimits.storedBytes)
         guard element.readableBytes > max(isInTransaction ? limits.wrappedBytes : limits.valueBytes, moved) else {
             return
         }

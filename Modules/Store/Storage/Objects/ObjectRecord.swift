@@ -76,13 +76,6 @@ extension StoreRefusal {
 
 /// What an engine needs to know about these records.
 extension ObjectStore {
-    /// Returns the state of a value that a release before 0.2 has stored (``LogEngine/Configuration/earlierState``).
-    public static func earlierState(of value: ByteBuffer, in space: Space) -> ValueState {
-        var value = value
-        guard space == .objects, let record = try? ObjectRecord(decoding: &value) else { return .lasting }
-        return record.state
-    }
-
     /// Returns the record of an object without the bytes of its values (``LogEngine/Configuration/shrink``), or `nil`
     /// if one of them has not expired by this time, in seconds since 1970, or if there are no bytes to remove.
     public static func shrunk(_ value: ByteBuffer, in space: Space, endedBy time: UInt32) -> ByteBuffer? {

@@ -8,11 +8,8 @@ package struct ClusterDisks: Sendable {
 
     /// Why tables are not encrypted, and what to do about it; `nil` if they are.
     package let objection: String?
-    /// Why the cluster cannot even store the encryption setting of a table; `nil` if it can.
-    let formatRefusal: String?
 
     package init(of members: [Member]) {
-        formatRefusal = Capabilities.streams.refusal(by: members)
         let present = members.filter(\.effectiveState.isInRing)
         let names = present.filter { !$0.supports(.encryptedDisks) }.map(\.name).sorted()
         if present.isEmpty {
@@ -23,7 +20,6 @@ package struct ClusterDisks: Sendable {
             objection =
                 "the disks of \(names.joined(separator: ", ")) are not declared encrypted. Encrypt them, and start "
                 + "\(names.count == 1 ? "that node" : "those nodes") with --disks-are-encrypted true"
-                + (formatRefusal.map { ". \($0)" } ?? "")
         }
     }
 }

@@ -15,10 +15,9 @@ enum DraftCalls {
         try translate(.findSource(table: given.tableName()), given)
     }
 
-    private static func begin(_ given: Parameters, from origin: DynamoCall.Origin) throws(TableError) -> Translation {
+    private static func begin(_ given: Parameters, from _: DynamoCall.Origin) throws(TableError) -> Translation {
         var table: Table = try TableCalls.definition(given)
         table.schema.expiry = (try given["TimeToLiveAttribute"]?.attributeName()).map { ExpirySchema(attribute: $0) }
-        try DraftRules.checkFormat(of: table, on: origin.disks())
         return try translate(.begin(table), given)
     }
 

@@ -31,13 +31,6 @@ package enum DraftRules {
         _ = try TableSettings(of: table)
     }
 
-    /// Throws if a member could not read the settings of a table. The disks need not be declared encrypted, because
-    /// any cluster has to take a restore. The table's description then says that its encryption is off.
-    package static func checkFormat(of table: Table, on disks: ClusterDisks) throws(TableError) {
-        guard let refusal = disks.formatRefusal, table.asksForEncryption else { return }
-        throw .validation("The table \(table.schema.name) has an SSESpecification. \(refusal)")
-    }
-
     private static func check(_ key: KeySchema, attributeLimit limit: Int) throws(TableError) {
         let spellings: Set<ByteBuffer> = Set(key.names.map { ByteBuffer(string: $0) })
         guard max(key.partition.count, key.sort.count) <= limit, spellings.count == key.names.count else {

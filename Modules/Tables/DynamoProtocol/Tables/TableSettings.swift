@@ -5,9 +5,9 @@ import TableItems
 /// What a table has besides its schema. Most of it has no effect: tools set it, and expect to read it.
 struct TableSettings: Equatable, Sendable {
     private static let format: Int = 1
-    /// Appends the period and the origin. It is only used if one is set, which needs the capability `snapshots`.
+    /// Appends the period and the origin. It is only used if one is set.
     private static let archiveFormat: Int = 2
-    /// Appends the encryption to that. It is only used if that is set, which needs the capability `streams`.
+    /// Appends the encryption to that. It is only used if that is set.
     private static let encryptionFormat: Int = 3
 
     var isOnDemand: Bool = false

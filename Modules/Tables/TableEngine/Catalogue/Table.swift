@@ -8,7 +8,7 @@ package struct Table: Equatable, Sendable {
     private static let format: Int = 1
     /// The same layout, while a table is arriving. A release without drafts must not use such a table.
     private static let arrivingFormat: Int = 2
-    /// The same layout, for a placeholder. It needs the capability `snapshots`.
+    /// The same layout, for a placeholder.
     private static let placeholderFormat: Int = 3
 
     package var schema: TableSchema

@@ -15,7 +15,7 @@ struct TableEdit {
         then next: @escaping Completion<TableAnswer>
     ) {
         (self.name, self.change, self.catalogue, completion) = (name, change, catalogue, next)
-        self.request = request?.scoped(to: .catalogue, if: catalogue.calls.capabilities.countsAttempts)
+        self.request = request?.scoped(to: .catalogue)
         deadline = catalogue.calls.now.advanced(by: catalogue.calls.limits.timeout)
     }
 
@@ -26,31 +26,18 @@ struct TableEdit {
             let old: Table? = excerpt.tables.first
             do throws(TableError) {
                 let new = try change(old).withIDs(from: &catalogue.calls.generator)
-                if let refusal = catalogue.calls.capabilities.streamRefusal,
-                    new.schema.stream?.id != old?.schema.stream?.id
-                {
-                    throw .validation("The table cannot have a stream yet. \(refusal)")
-                }
-                if old == nil { create(new, at: excerpt.version) } else { replace(old, by: new) }
+                if old == nil { create(new) } else { replace(old, by: new) }
             } catch {
                 reject(with: error)
             }
         }
     }
 
-    /// Proposes the node's sharding. If a member could not read that, any table but the first does without it.
-    private func create(_ table: Table, at version: Int) {
+    /// Proposes the node's sharding.
+    private func create(_ table: Table) {
         var proposal = table
         proposal.schema.sharding = Sharding(count: catalogue.calls.limits.shardCount)
-        guard let refusal = catalogue.calls.capabilities.shardingRefusal, proposal.schema.sharding != .standard else {
-            return replace(nil, by: proposal)
-        }
-        // That member may run the catalogue, and does not know `FindSharding`.
-        catalogue.calls.send(ListNames(), to: .catalogue) { [count = proposal.shardCount] result in
-            guard let names = result.value(else: completion) else { return }
-            guard version == 0, names.isEmpty else { return replace(nil, by: table) }
-            reject(with: .validation("The first table cannot be created with --table-shards \(count) yet. \(refusal)"))
-        }
+        replace(nil, by: proposal)
     }
 
     private func replace(_ old: Table?, by new: Table) {
@@ -76,7 +63,7 @@ struct TableEdit {
 
     /// A try may have been rejected only because another one was applied.
     private func reject(with error: TableError) {
-        guard let request, request.isRetry || request.scope != nil else { return end(with: .rejected(error)) }
+        guard let request else { return end(with: .rejected(error)) }
         catalogue.calls.send(RejectEdit(request: request, error: error), to: .catalogue, table: name) { result in
             guard let receipt = result.mapError(\.withoutEffect).value(else: completion) else { return }
             end(with: receipt?.results.first ?? .rejected(error))

@@ -59,7 +59,6 @@ final class Calls {
     var effects: [TableEffect] = []
     /// The latest version of the catalogue that any group has told.
     var latestVersion: Int = 0
-    var capabilities: TableCapabilities = TableCapabilities()
     private var lastCall: UInt64 = 0
     private var alarms: Heap<Alarm> = []
     /// None of these is iterated.
@@ -83,7 +82,7 @@ final class Calls {
         then next: @escaping Completion<Own.Answer>
     ) {
         var program: ByteBuffer = ByteBuffer(capacity: 256)
-        if let room, capabilities.limitsOutputs { program.pack(TableInterpreter.limitMark, room.byteCount) }
+        if let room { program.pack(TableInterpreter.limitMark, room.byteCount) }
         if let pass { program.pack(TableInterpreter.passMark, pass) }
         program.pack(Own.kind.rawValue, version, step)
         lastCall += 1
@@ -94,7 +93,7 @@ final class Calls {
         }
         var request: GroupRequest = GroupRequest(
             program: program, isRead: Own.isRead, patience: Own.kind == .prepare ? limits.patience : .zero)
-        request.isDeferred = isDeferred && capabilities.sharesCommits
+        request.isDeferred = isDeferred
         request.suitsAnyOwner = Own.kind == .read || Own.kind == .lookUp
         effects.append(.perform(request, group: group.name, call: lastCall))
     }
@@ -132,20 +131,11 @@ final class Calls {
         lines.abandon()
     }
 
-    /// Adds the way out to the failure of a runner of release 0.5, which only says that it cannot read something.
-    private func explain(_ failure: GroupFailure) -> GroupFailure {
-        guard failure.kind == .invalid, limits.shardCount != Sharding.standard.count,
-            let shardingRefusal = capabilities.shardingRefusal
-        else { return failure }
-        return GroupFailure(
-            .invalid, "\(failure.reason). This node has --table-shards \(limits.shardCount). \(shardingRefusal)")
-    }
-
     private func answer<Answer: Packable>(in outcome: GroupOutcome, from group: TableGroup, for table: String)
         -> Result<Answer, Setback>
     {
         switch outcome {
-        case .notApplied(let failure): return .failure(.failed(.notApplied(explain(failure))))
+        case .notApplied(let failure): return .failure(.failed(.notApplied(failure)))
         case .unknown(let failure): return .failure(.failed(.unknown(failure)))
         case .done(var output):
             do {

@@ -51,8 +51,7 @@ struct Fetch<Own: Step> {
 
     private func send(within room: OutputBudget.Reservation, then next: @escaping Completion<Own.Answer>) {
         calls.send(step, to: group, version: version, table: table, within: room) { result in
-            guard case .failure(let setback) = result, setback.isTooLarge, calls.capabilities.limitsOutputs,
-                room.byteCount < GroupLimits.messageBytes
+            guard case .failure(let setback) = result, setback.isTooLarge, room.byteCount < GroupLimits.messageBytes
             else { return next(result) }
             let larger = room.byteCount < sizes.upperBound ? sizes.upperBound : 3 * room.byteCount
             wait(for: min(larger, GroupLimits.messageBytes), in: room.account, then: next)

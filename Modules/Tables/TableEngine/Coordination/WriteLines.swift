@@ -26,7 +26,7 @@ final class WriteLines {
 
     /// Runs any write of a client.
     func run(_ plan: WritePlan, for errand: Errand, then next: @escaping Completion<Transaction.Outcome>) {
-        guard errand.calls.capabilities.sharesCommits, plan.parts.count == 1, plan.name?.content == nil,
+        guard plan.parts.count == 1, plan.name?.content == nil,
             case .items(let schemas, let actions) = plan.parts[0].work, actions.count == 1,
             schemas[0].indexes.contains(where: \.isGlobal), let change = actions[0].change, !change.isCheck
         else { return Transaction.run(plan, for: errand, then: next) }
@@ -42,7 +42,7 @@ final class WriteLines {
     /// Begins a transaction for the first of some writes, and for those that can share it. The others wait.
     private func begin(_ writes: [Write], on row: ByteBuffer) {
         let first = writes[0]
-        guard writes.count > 1, first.errand.calls.capabilities.sharesCommits else {
+        guard writes.count > 1 else {
             lines[row] = Array(writes.dropFirst())
             return Transaction.run(first.plan, for: first.errand) { [self] result in
                 first.completion(result)

@@ -58,7 +58,7 @@ struct WritePlan {
             let scope = RequestName.Scope(
                 space: tables[first].schema.id,
                 endsWithTable: name.content == nil && actions.allSatisfy { $0.item.table == first })
-            self.name = name.scoped(to: scope, if: errand.calls.capabilities.countsAttempts)
+            self.name = name.scoped(to: scope)
             table = tables[first].schema.name
         } else {
             self.name = nil

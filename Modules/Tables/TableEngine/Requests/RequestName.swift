@@ -25,7 +25,8 @@ package struct RequestName: Equatable, Sendable {
     /// A hash, and the caller, who must not be able to choose the name of another.
     package let digest: ByteBuffer
     package let kind: Kind
-    /// `nil` until all members count attempts. Steps, answers and receipts then are those of release 0.5.
+    /// The coordinator sets it. One of release 0.8 does not while its ring has a record of 0.5, and then gets receipts
+    /// without details.
     private(set) var scope: Scope?
 
     package init(digest: ByteBuffer, _ kind: Kind) {
@@ -44,9 +45,9 @@ package struct RequestName: Equatable, Sendable {
         }
     }
 
-    func scoped(to scope: Scope, if isCounted: Bool) -> RequestName {
+    func scoped(to scope: Scope) -> RequestName {
         var name = self
-        name.scope = isCounted ? scope : nil
+        name.scope = scope
         return name
     }
 }

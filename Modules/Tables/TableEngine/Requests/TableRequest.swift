@@ -80,7 +80,7 @@ package struct TableSize: Equatable, Sendable {
     package var byteCount: Int = 0
     /// The rows that transactions hold.
     package var intentCount: Int = 0
-    /// The receipts of a table, with the replies that they keep; `nil` until all members count them.
+    /// The receipts of a table, with the replies that they keep.
     package var receiptBytes: Int?
 
     func adding(_ other: TableSize) -> TableSize {

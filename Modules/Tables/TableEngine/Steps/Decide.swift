@@ -52,7 +52,6 @@ extension Decide {
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.pack(attempt, name, shards, results)
-        // Release 0.5 reads no more.
         if !series.isEmpty { buffer.pack(series) }
     }
 }

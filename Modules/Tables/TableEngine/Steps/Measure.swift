@@ -24,9 +24,8 @@ struct Measure: Step {
         }
     }
 
-    /// Measures a shard, and also the receipts of the first space if all members can.
+    /// Measures a shard, and also the receipts of the first space.
     func send(to shard: Int, by calls: Calls, then next: @escaping Completion<[TableSize]>) {
-        guard calls.capabilities.countsAttempts else { return calls.send(self, to: .shard(shard), then: next) }
         calls.send(MeasureWithReceipts(items: self), to: .shard(shard)) { next($0.map(\.sizes)) }
     }
 }

@@ -71,7 +71,6 @@ extension Tidy.Answer: Packable {
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.pack(holders, committed, shards, expiring)
-        // Release 0.5 reads no more.
         if !outboxes.isEmpty { buffer.pack(outboxes) }
     }
 }

@@ -36,13 +36,9 @@ final class StreamDesk {
             list(table, else: reply) { self.measure($0, then: reply) }
         case .purge(let table):
             list(table, else: reply) { self.purge($0, then: reply) }
-        case .listCheckpoints(let table) where calls.capabilities.tendsTriggers:
+        case .listCheckpoints(let table):
             calls.send(ListTriggers(table: table), to: StreamCheckpoint.group(of: table)) {
                 reply($0.map { .checkpoints($0.map(\.checkpoint)) })
-            }
-        case .listCheckpoints(let table):
-            calls.send(ListCheckpoints(table: table), to: StreamCheckpoint.group(of: table)) {
-                reply(self.emptyIfUnsupported($0).map(StreamAnswer.checkpoints))
             }
         case .swapCheckpoint(let table, let name, let old, let new, let caller):
             swap(SwapCheckpoint(table: table, name: name, old: old, new: new), for: caller, then: reply)
@@ -50,13 +46,7 @@ final class StreamDesk {
     }
 
     private func swap(_ step: SwapCheckpoint, for caller: TriggerCaller, then reply: @escaping Reply) {
-        if let refusal = calls.capabilities.streamRefusal {
-            return reply(.failure(.failed(.refused(.validation(refusal)))))
-        }
         let group = StreamCheckpoint.group(of: step.table)
-        guard calls.capabilities.tendsTriggers else {
-            return calls.send(step, to: group) { reply($0.map(StreamAnswer.checkpoint)) }
-        }
         calls.send(SwapOwnCheckpoint(swap: step, caller: caller), to: group) { result in
             reply(result.map { $0.creator.map(StreamAnswer.claimed) ?? .checkpoint($0.value) })
         }
@@ -64,13 +54,8 @@ final class StreamDesk {
 
     private func list(_ table: String?, else reply: @escaping Reply, then next: @escaping ([TableStream]) -> Void) {
         calls.send(FindStreams(keys: StreamName.keys(of: table)), to: .catalogue) {
-            self.emptyIfUnsupported($0).value(else: reply).map(next)
+            $0.value(else: reply).map(next)
         }
-    }
-
-    /// Takes the refusal of a runner of release 0.5 for an empty list, because its cluster cannot have streams yet.
-    private func emptyIfUnsupported<Value>(_ result: Result<[Value], Setback>) -> Result<[Value], Setback> {
-        calls.capabilities.streamRefusal != nil && result.setback?.cause.kind == .invalid ? .success([]) : result
     }
 
     /// Asks the catalogue itself, because consumers give a stream up for good if it is not found.

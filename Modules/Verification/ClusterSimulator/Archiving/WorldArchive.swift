@@ -50,8 +50,7 @@ final class WorldArchive: ArchiveSite {
     }
 
     func role(of node: Int) -> Archiver.Role {
-        let lacksCapability = world.hosts.contains { $0.isEarlierRelease && !$0.isGone }
-        guard !lacksCapability, !simulation.injector.isResting, !isFormerMember(node) else { return .off }
+        guard !simulation.injector.isResting, !isFormerMember(node) else { return .off }
         return view(at: node).map { ArchiverChoice(in: $0).role(given: []) } ?? .off
     }
 

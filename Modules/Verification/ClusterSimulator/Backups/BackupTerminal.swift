@@ -105,10 +105,6 @@ final class BackupTerminal {
             if case .admit = step { cluster.run(for: 60_000, step: 1) { !node.hasUncommitted } }
             guard host.node === node else { return unreachable }
             switch step {
-            case .respond(.snapshot(var snapshot)) where host.index % 3 == 2:
-                // This member answers like one of an earlier release.
-                snapshot.offersExtracts = false
-                return .snapshot(snapshot)
             case .respond(let response): return response
             case .useSnapshot(let use): step = desk.useSnapshot(use, at: world.instant)
             case .readContexts(let keys, let space): step = desk.readContexts(keys, in: space)

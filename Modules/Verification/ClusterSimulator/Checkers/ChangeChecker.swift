@@ -49,10 +49,8 @@ struct ChangeChecker {
 
     /// Checks the memberships that have changed since the last check.
     ///
-    /// - Parameters:
-    ///   - hasSafeguards: Whether all members read the safeguards of departures.
-    ///   - hasLostDisk: Whether a member may have given up partitions because of its disk.
-    mutating func check(_ hosts: [SimulatedHost], hasSafeguards: Bool, hasLostDisk: Bool) -> Violation? {
+    /// - Parameter hasLostDisk: Whether a member may have given up partitions because of its disk.
+    mutating func check(_ hosts: [SimulatedHost], hasLostDisk: Bool) -> Violation? {
         for host in hosts {
             guard let node = host.node else { continue }
             let (membership, ring) = (node.exchange.membership, node.view.ring)
@@ -61,7 +59,7 @@ struct ChangeChecker {
             known[host.index] = (host.life, membership)
             if let violation = checkFormerMembers(before, membership, at: host) ?? checkSeats(
                 ring, membership, at: host)
-                ?? (hasSafeguards ? checkDepartures(ring, at: host, hasLostDisk: hasLostDisk) : nil)
+                ?? checkDepartures(ring, at: host, hasLostDisk: hasLostDisk)
                 ?? (node.hasLeft && !hasLostDisk ? checkWitnesses(of: host, among: hosts) : nil)
             {
                 return violation

@@ -113,11 +113,11 @@ extension Invariant {
         "a wait for a returned member ends under load, and every owner then has the earlier writes")
     package static let digestsAreRight = Invariant(
         "digestsAreRight", "the digest that an index keeps for a partition is that of its entries")
-    /// Not checked in runs without anti-entropy, or while a node runs an earlier release.
+    /// Not checked in runs without anti-entropy.
     package static let repairConverges = Invariant(
         "repairConverges",
         "in a cluster at rest, anti-entropy gives all owners the merge of their copies, without any read")
-    /// Not checked in runs without anti-entropy, or while a node runs an earlier release. Under load, it needs
+    /// Not checked in runs without anti-entropy. Under load, it needs
     /// comparisons that settle for 128 ms, and stores that neither reject writes nor have lost data.
     package static let gaugeIsExact = Invariant(
         "gaugeIsExact",
@@ -142,7 +142,7 @@ extension Invariant {
         "listingsAreComplete",
         "a page has each key whose write was acknowledged before it and not deleted, and none whose delete was")
     /// The consumer's knowledge is not checked after a disk has lost data. Its final map is not checked after two have,
-    /// or while a store is incomplete or a node runs an earlier release.
+    /// or while a store is incomplete.
     package static let feedsAreComplete: Invariant = Invariant(
         "feedsAreComplete",
         "a consumer that has caught up knows each acknowledged write, and its map ends equal to the cluster's")
@@ -305,7 +305,7 @@ extension Invariant {
         "pointsAreOfWholeClusters", "an archive offers no point of a standby, or of a cluster that lacked partitions")
     package static let archiveStatusIsTrue: Invariant = Invariant(
         "archiveStatusIsTrue", "the status of an archive names only what is in the bucket, and reports an outage")
-    /// Not checked while a store is damaged or a node runs an earlier release.
+    /// Not checked while a store is damaged.
     package static let archivesCatchUp: Invariant = Invariant(
         "archivesCatchUp", "after the faults a whole point equals the cluster, and then no data is uploaded")
     package static let archivesLeaveNothing: Invariant = Invariant(

@@ -29,10 +29,6 @@ struct RulesInForce {
     /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
     var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
 
-    /// Whether all nodes run this release from the start. Release 0.1 has no leases, no reports and no
-    /// safeguards of departures.
-    var hasOneRelease: Bool { run.world.options.earlierReleases == 0 }
-
     /// Whether the strict requests of the clients use majorities, so that a register with one writer is linearizable.
     var usesMajorities: Bool {
         let (options, replicas): (WorkloadOptions, Int) = (run.workload.options, run.workload.replicas)
@@ -49,10 +45,6 @@ struct RulesInForce {
         let all: [(cause: String, applies: Bool, rules: [Invariant])] = [
             ("strict requests without majorities", !usesMajorities, [.linearizable]),
             ("too few requests after the faults", run.hasTooFewRequestsForGoodput, [.goodput]),
-            (
-                "nodes of an earlier release", !hasOneRelease,
-                [.plainWritesReplace, .answeredWritesAreOver, .departuresAreSafe]
-            ),
             (
                 "a lost disk", !allCopiesCount,
                 [
@@ -78,7 +70,7 @@ struct RulesInForce {
                     + (run.tables == nil ? [] : Invariant.ofTables) + ofArchive
             ),
             ("lost copies of plain keys", run.archive != nil && !listingsAreComplete, [.pointsHaveTheKeys]),
-            ("a damaged store or an earlier release at the end", run.isReapingBlocked, [.tombstonesAreReaped]),
+            ("a damaged store at the end", run.isReapingBlocked, [.tombstonesAreReaped]),
             (
                 "faults that move partitions", !lacks(FaultKind.movingPartitions),
                 lacks(FaultKind.returningPartitions) ? [.ownersAreTold] : [.ownersAreTold, .newHoldersHaveAll]

@@ -81,10 +81,8 @@ extension FaultInjector {
         return []
     }
 
-    /// Partitions the network into two halves for 1 s to 30 s, and returns them. Returns none in a run with an earlier
-    /// release, because conflicts are not resolved then.
+    /// Partitions the network into two halves for 1 s to 30 s, and returns them.
     private mutating func split(_ world: World) -> [[Int]] {
-        guard world.options.earlierReleases == 0 else { return [] }
         var others = world.hosts.indices.filter { !world.hosts[$0].isGone }
         let half = (0..<others.count / 2).map { _ in others.remove(at: Int(generator.below(UInt64(others.count)))) }
         let pairs = half.flatMap { from in others.flatMap { [World.pair(from, $0), World.pair($0, from)] } }

@@ -49,8 +49,7 @@ extension Simulation {
 
     private func awaitEqualMaps(of feeds: FeedClients) throws(Violation) {
         // Several lost disks can take a state with them that a consumer has got. A damaged store answers no query.
-        guard injector.disksLost <= 1, !world.hosts.contains(where: \.isEarlierRelease),
-            world.hosts.allSatisfy({ $0.node?.reader.isComplete ?? true })
+        guard injector.disksLost <= 1, world.hosts.allSatisfy({ $0.node?.reader.isComplete ?? true })
         else { return }
         var violation: Violation?
         try run(for: 4 * world.options.feeds.history.nanoseconds + 60 * FaultInjector.second) { _ in

@@ -24,7 +24,7 @@ final class ClusterGroups: GroupCluster {
     }
 
     var now: Int64 { world.now }
-    var groupNodes: [Int] { world.running.filter { !world.hosts[$0].isEarlierRelease } }
+    var groupNodes: [Int] { world.running }
     func life(of node: Int) -> UInt32 { world.life(of: node) }
 
     /// Whether the run has kept to the conditions under which a register promises something.

@@ -133,7 +133,7 @@ enum RaceScript: CaseIterable {
         for var frame in copies.messages.map(\.frame) {
             (frame.header.flags, frame.payload) = (.reply, ByteBuffer())
             (response ?? .differentView(client.cluster.nodes[0].view.ring.epoch))
-                .encode(into: &frame.payload, isExtended: true)
+                .encode(into: &frame.payload)
             world.deliver(.node(.answered(frame, by: client.a.id, lane: 0)), to: client.b, life: client.b.life)
         }
         try client.expectSuccess(of: put)

@@ -37,8 +37,7 @@ struct RunSites: Sendable {
         let ring: RingConfiguration? = RingConfiguration(partitions: cluster.ring.partitions, replicas: 3 * count)
         cluster.ring = (ring ?? .standard).with(hash: cluster.ring.hash)
         (cluster.sites, cluster.zones, cluster.isLocalByDefault) = (self, count, home != nil)
-        // Local quorums are refused beside an earlier release.
-        (cluster.earlierReleases, cluster.remoteness) = (0, [])
+        cluster.remoteness = []
     }
 
     func adjust(_ load: inout WorkloadOptions) {

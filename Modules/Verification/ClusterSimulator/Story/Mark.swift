@@ -14,7 +14,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     case partitionOfDays, blockedDatagrams, datagramsReportedBlocked
     // Hosts
     case kill, powerCut, crashAtEffect, powerCutInCommit, massRestart, pause, silentPause, pauseOfMinutes, slowHost
-    case move, moveOfAll, swappedAddresses, upgrade
+    case move, moveOfAll, swappedAddresses
     case clockJump, clockJumpOfAYear
     // Disks
     case failedCommit, failedStart, fullDisk, failedSync, failedRead, diskError, slowDisk, lyingSync, rot, lostDisk

@@ -55,7 +55,7 @@ final class TableAdministrator {
             editCount += 1
             let change: TableRequest = drawChange()
             let isRetried = generator.chance(1, in: 3)
-            send(change, number: editCount, isRetry: false, sharesName: !isRetried && !nodes.isUpgrading)
+            send(change, number: editCount, isRetry: false, sharesName: !isRetried)
             if isRetried {
                 nodes.cluster.after(generator.logUniform(100_000...200_000_000)) { [unowned self, editCount] in
                     if !isStopped { send(change, number: editCount, isRetry: true) }

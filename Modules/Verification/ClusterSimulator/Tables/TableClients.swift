@@ -89,7 +89,7 @@ final class TableClients {
             switch generator.below(10) {
             case 0..<3 where isMoving: send(move(from: names[0], to: names[1]))
             case _ where isMoving: get(names, then: waiting { [unowned self] _ in scheduleTurn() })
-            case 0 where !nodes.isUpgrading && generator.chance(1, in: 3):
+            case 0 where generator.chance(1, in: 3):
                 fork(on: names.prefix(1 + Int(generator.below(2))))
             case 1 where generator.chance(1, in: 3): crowd(names[0])
             case 0..<5: send(drawWrite(of: names.prefix(max(Int(generator.below(4)), 1))))

@@ -21,8 +21,6 @@ final class TableNodes {
     /// The milliseconds by which all clocks are ahead, and the most by which one is further ahead.
     var clockError: (common: UInt64, own: UInt64) = (0, 0)
     var endVisit: (TableGroup, VisitResult, _ node: Int) -> Void = { _, _, _ in }
-    /// Whether the nodes keep changing their minds on whether all members count attempts, and share commits.
-    let isUpgrading: Bool
     unowned let cluster: any TableCluster
     /// What each run of the empty program has counted. Its output is its number.
     private(set) var censuses: [ShardCensus] = []
@@ -42,7 +40,6 @@ final class TableNodes {
         self.settingsDiffer = settingsDiffer
         (self.cluster, generator) = (cluster, SeededGenerator(seed: seed))
         loopCount = 1 + seed % 3
-        isUpgrading = generator.chance(1, in: 4)
         limits.shardCount = 2 << generator.below(settingsDiffer ? 3 : 2)
         if settingsDiffer, generator.chance(1, in: 32) { limits.shardCount = Sharding.standard.count }
         limits.keptRecordBytes = 512
@@ -123,10 +120,6 @@ final class TableNodes {
         guard cluster.life(of: node) == life else { return }
         if planes[node]?.life != life { planes[node] = (life, makePlanes().map { (plane: $0, timer: nil) }) }
         guard let (plane, timer) = planes[node]?.loops[loop] else { return }
-        if isUpgrading, case .requested? = event { plane.capabilities.countsAttempts = generator.chance(1, in: 2) }
-        plane.capabilities.limitsOutputs = true
-        plane.capabilities.tendsTriggers = true
-        plane.capabilities.sharesCommits = !isUpgrading || generator.chance(1, in: 2)
         var effects: Effects<TableEffect> = Effects()
         let now: Instant = Instant(nanoseconds: cluster.now)
         if let event { plane.receive(event, at: now, into: &effects) } else { plane.expire(at: now, into: &effects) }

@@ -13,7 +13,7 @@ final class WorldGroups: TableCluster {
     }
 
     var now: Int64 { world.now }
-    var tableNodes: [Int] { world.running.filter { !world.hosts[$0].isEarlierRelease } }
+    var tableNodes: [Int] { world.running }
 
     /// Gives groups to the nodes that start from now on.
     func host(_ nodes: TableNodes, within limits: GroupLimits) {

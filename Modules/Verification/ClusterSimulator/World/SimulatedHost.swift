@@ -16,8 +16,6 @@ final class SimulatedHost {
     var id: NodeID
     /// Whether it runs on a copy of another host's disk, and so with that host's identity.
     var isClone = false
-    /// Whether it runs a release before 0.2.
-    var isEarlierRelease = false
     /// What it announces from its next start on, if not the version of this build.
     var softwareVersion: String?
     /// Whether its node joined to wait for an operator, and no operator has admitted it yet.

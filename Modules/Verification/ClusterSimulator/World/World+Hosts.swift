@@ -31,8 +31,7 @@ extension World {
         guard let host = addHost() else { return }
         host.weight = weight
         place(host, like: other)
-        // A node refuses to wait if a member could not read its record.
-        host.isWaiting = waits && invitation?.membership.oldMember() == nil
+        host.isWaiting = waits
         try createNode(on: host, joining: invitation, replacing: other.map { (id: $0, isAlive: true) })
     }
 
@@ -125,17 +124,11 @@ extension World {
     /// Starts the node whose identity is on a host's disk.
     func start(_ host: SimulatedHost, seeds: [GossipAddress] = []) throws(StorageFailure) {
         guard host.node == nil else { return }
-        if host.isEarlierRelease {
-            host.isEarlierRelease = false
-            marks.count(.upgrade)
-        } else if host.life == 0, host.index < options.earlierReleases {
-            host.isEarlierRelease = true
-        }
         let home = try NodeHome.open(in: SimulatedHost.directory, on: host.fileSystem, bootID: generator.next()) {
             record in
             record.host = host.address.host
             record.port = host.address.port
-            record.softwareVersion = host.isEarlierRelease ? "0.1.0" : host.softwareVersion ?? Member.ownSoftwareVersion
+            record.softwareVersion = host.softwareVersion ?? Member.ownSoftwareVersion
         }
         guard let home else {
             throw .notFound("an identity on host \(host.index)")
@@ -158,7 +151,6 @@ extension World {
         configuration.control.feeds = options.feeds
         (configuration.control.whenFull, configuration.indexByteLimit) = (options.whenFull, options.indexByteLimit)
         if !options.trustsDisks { configuration.control.trustDiskAfter = nil }
-        if host.isEarlierRelease { configuration.control.repair.period = nil }
         configuration.control.inbound.batchBytes = options.transfer.batchBytes
         configuration.control.inbound.bulkBatches = options.bulkBatches
         configuration.control.hints.batchBytes = options.transfer.batchBytes
@@ -180,7 +172,6 @@ extension World {
         }
         configuration.bundlesReads = true
         configuration.shards = options.shards
-        configuration.writesExtensions = !host.isEarlierRelease
         configuration.isAsynchronous = options.isAsynchronous
         configuration.slowReadRarity = options.slowReadRarity
         if let limits = options.storeLimits {
@@ -196,11 +187,10 @@ extension World {
             (configuration.shard.read, configuration.shard.write) = (.local, .local)
             configuration.control.listing.read = .local
         }
-        if host.isEarlierRelease { configuration.shard.leaseDuration = 0 }
         host.node = try SingleThreadedNode(
             home: home, engine: engine, configuration: configuration, seed: generator.next(), at: instant)
         host.node?.interpreter = SimulatedProgram.interpreter
-        if let groups, let node = host.node, !host.isEarlierRelease {
+        if let groups, let node = host.node {
             node.groups = HostedGroups(in: node, groups, seed: generator.next())
         }
         host.node?.store.noteHeads(GroupKind.headKeys)

@@ -364,7 +364,7 @@ final class World {
         // Its decoder needs the operation. The node that has forwarded one has decoded it.
         if case .returned = response { return response }
         var bytes = ByteBuffer()
-        response.encode(into: &bytes, isExtended: true)
+        response.encode(into: &bytes)
         do {
             return try KeyResponse(decoding: &bytes)
         } catch {

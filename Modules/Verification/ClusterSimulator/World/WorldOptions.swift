@@ -50,9 +50,6 @@ public struct WorldOptions: Sendable {
     /// no run reaches.
     public var maintenance: (checkpoint: Int, compaction: Int)?
 
-    /// The number of hosts that begin with a release before 0.2, which has no extension fields. Each is upgraded when
-    /// it restarts.
-    public var earlierReleases = 0
     /// How long a member may be absent before the nodes remove it; `nil` if they never do.
     public var evictAfter: Duration?
     /// The first host's time until an eviction, as a multiple of the others'.
@@ -70,7 +67,7 @@ public struct WorldOptions: Sendable {
     var diskReserve: Int = World.diskReserve
     /// The drops that a store keeps in its index.
     var indexedDropCount: Int = LogEngine.Configuration().indexedDropCount
-    /// Whether the founder chooses to balance the tables, as it does since release 0.7.
+    /// Whether the founder chooses to balance the tables, as that of a real cluster does.
     var balancesTables: Bool = false
     var hostLimit: Int = World.hostLimit
 

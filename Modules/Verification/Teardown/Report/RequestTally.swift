@@ -57,7 +57,7 @@ extension RequestFailure {
         case .tooLarge: "the key or value is too large"
         case .tooManySiblings: "too many siblings"
         case .preconditionFailed: "the precondition is not met"
-        case .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured: "the request is invalid"
+        case .invalid, .denied, .timeIsDisputed, .valueIsStructured: "the request is invalid"
         case .storage, .full: "the storage refuses it"
         }
     }

@@ -36,7 +36,7 @@ extension RunEvent {
             buffer.writeTag(Tag.giveUp.rawValue, operation)
         case .response(let response, let operation):
             buffer.writeTag(Tag.response.rawValue, operation)
-            response.encode(into: &buffer, isExtended: true)
+            response.encode(into: &buffer)
         case .started(let host, let life):
             buffer.writeTag(Tag.started.rawValue, host, Int(life))
         case .ending(let host):

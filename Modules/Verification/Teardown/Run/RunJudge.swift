@@ -209,7 +209,7 @@ final class RunJudge {
         switch failure {
         case .unavailable, .timeout, .busy, .tooManySiblings, .preconditionFailed: return nil
         case .storage where mayFailToStore(at: begin): return nil
-        case .storage, .unattainable, .tooLarge, .invalid, .denied, .unsupported, .timeIsDisputed, .valueIsStructured,
+        case .storage, .unattainable, .tooLarge, .invalid, .denied, .timeIsDisputed, .valueIsStructured,
             .full:
             return Violation(.failuresAreTyped, "\(name(node)) has refused a correct request: \(failure)", key: key)
         }

@@ -29,8 +29,7 @@ package struct ArchiverChoice: Sendable {
 
     package init(in view: ClusterView) {
         let isWhole: Bool = ClusterCondition(of: view.ring).isWhole
-        let mayArchive = isWhole && Capabilities.snapshots.refusal(by: view.ring.members) == nil
-        let admitted = view.ring.members.filter { mayArchive && $0.effectiveState != .waiting }
+        let admitted = view.ring.members.filter { isWhole && $0.effectiveState != .waiting }
         let nodes = admitted.map { Node($0.id, bootID: $0.bootID, isReachable: view.isReachable($0.id)) }
         self.init(at: view.own, among: nodes)
     }

@@ -101,7 +101,6 @@ struct ForwardWork {
     }
 
     var coordinator: NodeID { plan.node(at: current) }
-    var understandsLeases: Bool { plan.understandsLeases(at: current) }
     /// The coordinator, for a failure.
     var missing: [MissingMember] { plan.members(at: PositionSet(current)) }
 
@@ -166,8 +165,7 @@ struct ForwardWork {
         let age: Int64 = clocks.age(ofTimeOf: node, at: now)
         let duration: Int64 =
             usual << (2 * lateCount) + (usual > 0 && age > context.configuration.leaseFreshness ? age : 0)
-        let (lease, end) =
-            understandsLeases ? clocks.lease(for: node, duration: duration, before: put.deadline) : (nil, nil)
+        let (lease, end) = clocks.lease(for: node, duration: duration, before: put.deadline)
         (state, contacted) = (.sent(Delivery(leaseEnd: end, lateCount: lateCount, checked: now)), now)
         let left: Int64 = now.nanoseconds(to: put.deadline)
         let request: WriteRequest = put.request.forwarded(

@@ -79,12 +79,12 @@ struct Forwards {
 
     /// Sends the write to its current coordinator if that was heard from just now. Otherwise asks for its time first.
     private mutating func contact(_ slot: SlotID, _ context: inout ShardContext) {
-        guard let (node, hasLeases) = works.read(slot, { ($0.coordinator, $0.understandsLeases) }) else { return }
+        guard let node = works.read(slot, { $0.coordinator }) else { return }
         let now: Instant = context.now
         // A question to a near node costs little, and saves the write if that node has frozen.
         let isCostly: Bool = context.view.distances.roundTrip(to: node) > 0 && !clocks.isSilent(node, at: now)
         let freshness: Int64 = isCostly ? Self.distantFreshness : context.configuration.leaseFreshness
-        guard context.configuration.leaseDuration > 0, hasLeases,
+        guard context.configuration.leaseDuration > 0,
             !clocks.hasReplied(node, since: now.advanced(byNanoseconds: -freshness))
         else { return send(slot, &context) }
         let patience: Int64 = clocks.patience(with: node, within: context.configuration.coordinatorPatience)

@@ -23,8 +23,7 @@ struct Confirmations {
     mutating func begin(
         _ read: Read, token: Token, under plan: ReplicaPlan, _ gets: inout Gets, _ context: inout ShardContext
     ) -> Bool {
-        guard read.recipient.takesConfirmedCopy, context.view.hasExtensionFields,
-            read.detour != .atOtherSites, let own = plan.ownPosition
+        guard read.recipient.takesConfirmedCopy, read.detour != .atOtherSites, let own = plan.ownPosition
         else { return false }
         let requirement: QuorumRequirement = context.configuration.requirement(of: read.request, in: plan.map)
         let (available, count): (PositionSet, Int) = (plan.map.holders & plan.map.reachable, requirement.holders)

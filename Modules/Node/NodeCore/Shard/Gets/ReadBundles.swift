@@ -14,8 +14,6 @@ package struct ReadBundles {
     /// The size from which a frame takes nothing further.
     private static let byteTarget: Int = 16 << 10
 
-    /// Whether all members read such frames.
-    private var isUnderstood: Bool = false
     private var reads: (node: NodeID, bytes: ByteBuffer, calls: [CallID]) = (.zero, ByteBuffer(), [])
     private var answers: (connection: UInt32, bytes: ByteBuffer) = (0, ByteBuffer())
 
@@ -23,21 +21,14 @@ package struct ReadBundles {
 
     package var hasReads: Bool { !reads.calls.isEmpty }
 
-    package mutating func adopt(_ view: ClusterView) {
-        isUnderstood = view.ring.members.allSatisfy { $0.supports(.readBundles) }
-    }
-
-    /// Handles a peer that has refused a frame, because it has gone back to an earlier release. Those reads hedge.
-    package mutating func wasRefused() { isUnderstood = false }
-
     /// Returns whether a request belongs in a frame.
     package func takes(_ request: PeerRequest) -> Bool {
-        if case .read(_, _, _, _?) = request { isUnderstood } else { false }
+        if case .read(_, _, _, _?) = request { true } else { false }
     }
 
     /// Returns whether an answer belongs in a frame.
     package func takes(_ response: PeerResponse) -> Bool {
-        if case .same = response { isUnderstood } else { false }
+        if case .same = response { true } else { false }
     }
 
     package func hasRoom(forReadOf node: NodeID) -> Bool {

@@ -123,7 +123,7 @@ struct PutWork {
         let (key, asksForUnseen): (ByteBuffer, Bool) = (put.key, asksForUnseen)
         for position in step.send {
             var placement: PlacementView = plan.placement
-            placement.asksForUnseen = asksForUnseen && plan.canReportUnseen(at: position)
+            placement.asksForUnseen = asksForUnseen
             context.emit(
                 .send(
                     .store(key: key, object: object, purpose: .write(placement), generation: generation),

@@ -61,7 +61,7 @@ struct Puts {
         {
             return readFirst(slot, &context)
         }
-        if put.deletesPage, context.view.discardsPages, !PlantedBug.deadPageLeavesTombstone.isPlanted {
+        if put.deletesPage, !PlantedBug.deadPageLeavesTombstone.isPlanted {
             write.stage = .discard
         }
         context.emit(.store(CallID(.puts, slot, position: assignment.own), .write(write)))

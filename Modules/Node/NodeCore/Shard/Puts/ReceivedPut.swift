@@ -68,13 +68,6 @@ final class ReceivedPut: Sendable {
     /// Whether it deletes the page of a group, in whatever state each replica has that.
     var deletesPage: Bool { ClosedKeys.isPage(key) && deletesUnseen }
 
-    /// Whether it writes the loss mark over the head of a group.
-    private var buriesHead: Bool {
-        guard ClosedKeys.contains(key), case .plain(let request) = request, case .value(let bytes, _) = request.content
-        else { return false }
-        return bytes == AtomicOperation.lossMark
-    }
-
     /// Returns the node whose site has to take part in an atomic operation. A majority of all owners need not have the
     /// local writes of that site, and its local reads need not meet that majority.
     func origin(in context: borrowing ShardContext) -> NodeID? {
@@ -85,16 +78,8 @@ final class ReceivedPut: Sendable {
 
     /// Returns why no coordinator could accept the write, if there is a reason.
     func refusal(under plan: ReplicaPlan, _ configuration: ShardConfiguration) -> RequestFailure? {
-        let (view, owners): (ClusterView, Int) = (plan.view, plan.map.owners.count)
-        if owners > 0, let flaw = options.flawOfWrite(owners: owners, isDurable: configuration.isDurable) {
-            return flaw
-        }
-        if options.writesLocally, let refusal = view.refusalOfLocalQuorums { return .invalid(refusal) }
-        if let operation = request.operation, let failure = view.refusal(of: operation) { return failure }
-        if let refusal = view.refusalOfGroups, ClosedKeys.contains(key) { return .invalid(refusal) }
-        guard !view.discardsPages, buriesHead, let refusal = Capabilities.pageDiscards.refusal(by: view.ring.members)
-        else { return nil }
-        return .invalid("a lost root record cannot be replaced yet: \(refusal)")
+        let owners: Int = plan.map.owners.count
+        return owners > 0 ? options.flawOfWrite(owners: owners, isDurable: configuration.isDurable) : nil
     }
 
     /// Returns W, among the members that count.

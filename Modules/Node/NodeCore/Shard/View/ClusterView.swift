@@ -18,19 +18,6 @@ public final class ClusterView: Sendable {
 
     /// Whether this node is the only member, and owns and holds every partition, of which none is lost.
     let hasEverythingAlone: Bool
-    /// Whether all members have atomic operations.
-    let hasAtomicOperations: Bool
-    private let hasPrograms: Bool
-    /// Whether all members skip the fields of a message that they do not know.
-    let hasExtensionFields: Bool
-    /// Whether all members remove the pages of groups without tombstones.
-    let discardsPages: Bool
-    /// Whether all members announce when they are far, and put far ones last.
-    let hasFarMembers: Bool
-    /// Why groups cannot be used, in a sentence that names the members to upgrade; `nil` if all members have them.
-    package let refusalOfGroups: String?
-    /// The same for local quorums.
-    let refusalOfLocalQuorums: String?
     let site: Site
     /// The sites of which no member can be reached.
     let cutSites: [String]
@@ -39,7 +26,6 @@ public final class ClusterView: Sendable {
     let distances: Distances
 
     private let reachable: [Bool]
-    private let usesLeases: [Bool]
     /// The addresses that gossip uses for members, if they differ from those in the members' records. Never iterated.
     private let gossipAddresses: [NodeID: GossipAddress]
 
@@ -64,13 +50,6 @@ public final class ClusterView: Sendable {
         self.distances = distances
         self.sick = sick
         self.standing = standing
-        hasAtomicOperations = ring.members.allSatisfy { $0.supports(.atomicOperations) }
-        hasPrograms = ring.members.allSatisfy { $0.supports(.programs) }
-        hasExtensionFields = ring.members.allSatisfy { $0.supports(.extensionFields) }
-        discardsPages = ring.members.allSatisfy { $0.supports(.pageDiscards) }
-        hasFarMembers = ring.members.allSatisfy { $0.supports(.farMembers) }
-        refusalOfGroups = Capabilities.groups.refusal(by: ring.members)
-        refusalOfLocalQuorums = Capabilities.localQuorums.refusal(by: ring.members).map { "local quorums: \($0)" }
         site = Site(of: own, in: ring)
         self.generation = generation
         self.gossipAddresses = gossipAddresses
@@ -80,7 +59,6 @@ public final class ClusterView: Sendable {
         hasEverythingAlone =
             ring.members.count == 1 && ring.members[0].id == own && ring.lostPartitions == nil
             && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
-        usesLeases = ring.members.map { $0.supports(.leases) }
         reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
         cutSites = ring.siteLayout.sites.filter { [reachable] site in
             !zip(ring.members, reachable).contains { $1 && $0.effectiveZone == site && $0.effectiveState != .waiting }
@@ -94,23 +72,11 @@ public final class ClusterView: Sendable {
         isReachable(at: Int(member))
     }
 
-    /// Returns why an atomic operation cannot begin, or `nil` if it can.
-    func refusal(of operation: AtomicOperation) -> RequestFailure? {
-        guard !hasAtomicOperations || operation.isProgram && !hasPrograms else { return nil }
-        let needed: Capabilities = operation.isProgram ? [.atomicOperations, .programs] : .atomicOperations
-        return needed.refusal(by: ring.members).map { .unsupported(.atomicOperations, $0) }
-    }
-
     /// Returns whether this node's copies of a partition may lack votes that it has cast.
     ///
     /// - Parameter forgettings: The store's count, from after the copies were read.
     func isCatchingUp(_ partition: PartitionID, forgettings: UInt64 = 0) -> Bool {
-        (standing.doubts(partition) || forgettings > standing.forgettings) && hasAtomicOperations
-    }
-
-    /// Returns whether a member understands leases.
-    func understandsLeases(_ member: MemberIndex) -> Bool {
-        Int(member) < usesLeases.count && usesLeases[Int(member)]
+        standing.doubts(partition) || forgettings > standing.forgettings
     }
 
     @usableFromInline

@@ -104,14 +104,6 @@ struct ReplicaPlan {
         view.id(of: position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
     }
 
-    /// Whether a write can be sent to the node with a lease (``WriteLease``), which earlier releases do not understand.
-    func understandsLeases(at position: Int) -> Bool {
-        view.understandsLeases(position < replicas.count ? replicas[position] : fallbacks[position - replicas.count])
-    }
-
-    /// Whether the node may be asked what a write has not seen. Releases before that of leases would reject the field.
-    func canReportUnseen(at position: Int) -> Bool { understandsLeases(at: position) }
-
     func position(of member: MemberIndex) -> Int? {
         if let position = replicas.firstIndex(of: member) {
             return position

@@ -35,7 +35,7 @@ final class StreamRelief {
 
     func note(_ room: StoreRoom, storing groups: [TableGroup]) {
         waitingSince = room == .exhausted ? waitingSince ?? calls.now : nil
-        guard room != .ample, calls.capabilities.tendsTriggers, nextRound <= calls.now,
+        guard room != .ample, nextRound <= calls.now,
             !PlantedBug.recordsFillDisk.isPlanted
         else { return }
         nextRound = .distantFuture

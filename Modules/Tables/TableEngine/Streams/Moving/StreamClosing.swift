@@ -8,7 +8,6 @@ struct StreamClosing {
     let calls: Calls
 
     func run(after closed: [UInt64] = [], then next: @escaping Ending) {
-        guard calls.capabilities.streamRefusal == nil else { return next(nil) }
         calls.send(TidyStreams(table: table, closed: closed), to: .catalogue) { result in
             guard case .success(let streams) = result else { return next(result.setback) }
             gather(streams) {

@@ -29,7 +29,7 @@ final class TriggerSurvey {
 
     /// Reports the triggers of a group if that is due. If a step fails, there is no report.
     func begin(in group: TableGroup, through calls: Calls) {
-        guard calls.capabilities.tendsTriggers, nextRounds[group, default: .zero] <= calls.now else { return }
+        guard nextRounds[group, default: .zero] <= calls.now else { return }
         nextRounds[group] = .distantFuture
         let end: Completion<[TriggerStanding]> = { [self] result in
             nextRounds[group] = calls.now.advanced(by: Self.pause)
