@@ -93,7 +93,7 @@ extension Member {
     /// What the member can do.
     package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
 
-    /// The member's release, as operators see it. A record of release 0.4 has the version of 0.3, and the bits 11 to 14.
+    /// The member's release, as operators see it. A record of 0.4 has the version of 0.3, and the bits 11 to 14.
     package var release: String {
         let reported: String = String(softwareVersion.prefix { $0 != "+" })
         return reported == "0.3.0" && supports(Capabilities(rawValue: 0x7800)) ? "0.4.0" : reported

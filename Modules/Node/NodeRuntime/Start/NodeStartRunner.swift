@@ -94,6 +94,11 @@ struct NodeStartRunner {
                     progress.waits(for: .newNodes(formation?.obstacle ?? ""))
                 }
             case .wait(let problem):
+                if case .tooOld = problem {
+                    // A formation may have begun while that seed was silent.
+                    mayForm = false
+                    responder.setFormationRunner(nil)
+                }
                 progress.waits(for: .seed(problem))
             case .refuse(let refusal):
                 throw StartFailure(refusal)

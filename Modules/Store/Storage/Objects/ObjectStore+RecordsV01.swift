@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 // The heads of the records that release 0.1 has written do not have the state of their value.
 extension ObjectStore {
