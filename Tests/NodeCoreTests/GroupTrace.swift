@@ -163,6 +163,7 @@ final class GroupTrace: StoredTrace {
         {
             return String(buffer: words[0])
         }
+        _ = TableInterpreter.readLimit(from: &rest)
         return (try? StepKind(rawValue: rest.unpack())).map { "\($0)" } ?? "?"
     }
 }

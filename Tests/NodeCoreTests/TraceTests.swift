@@ -383,7 +383,7 @@ import VirtualDisk
             """
             An item and its entry in a global index are in different shards, so c coordinates a transaction. Each shard
             gets an intent, and that of the item also the record. The client has its reply once the record is decided.
-            A reader that meets the second intent before it is resolved asks the record.
+            The second shard resolves its intent with its next commit. A reader that meets it before asks the record.
             """)
     }
 }

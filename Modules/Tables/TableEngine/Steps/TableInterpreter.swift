@@ -205,7 +205,7 @@ package enum TableInterpreter {
         }
     }
 
-    private static func readLimit(from program: inout ByteBuffer) -> Int {
+    static func readLimit(from program: inout ByteBuffer) -> Int {
         var rest = program
         guard (try? Int(decoding: &rest)) == limitMark, let limit = try? Int(decoding: &rest) else { return .max }
         program = rest
