@@ -52,7 +52,7 @@ final class Shop {
                 return nil
             }
             steps.append(kind)
-            programs.append((program, group))
+            programs.append((program.slice(), group))
             return failing.contains(kind) ? .unknown(Self.fault) : nil
         }
     }
