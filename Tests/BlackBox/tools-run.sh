@@ -6,7 +6,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib/namespace.sh"
 # shellcheck source=Tests/BlackBox/lib/secure.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib/secure.sh"
-mkdir -p .build/quick/debug bin
+mkdir -p .build bin
 ln -s "$root/tools" tools
 ln -s "$(dirname "$node_program")" .build/debug
 cat >bin/swift <<'END'
@@ -50,7 +50,6 @@ done
 prints '^1$' grep -c 'building toystore-node and toystore: ' run.log
 prints '^1$' grep -c 'not optimized' run.log
 grep -E 'Compiling|remark' run.log && fail "the compiler's output is shown" run.log
-[[ -x .build/quick/debug/toystore ]] || fail "the folder of earlier guides lacks the programs"
 
 refused 2 usage tools/run --sites --nodes 4
 : >run.log
