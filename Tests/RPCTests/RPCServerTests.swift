@@ -14,6 +14,16 @@ import WireFormat
         let description = "the beginning" + String(repeating: ".", count: 5000)
     }
 
+    /// Pauses after each read. A repeated task could not do that: if it is always due, the loop never reads.
+    private final class SlowReader: ChannelInboundHandler {
+        typealias InboundIn = ByteBuffer
+
+        func channelReadComplete(context: ChannelHandlerContext) {
+            usleep(2000)
+            context.fireChannelReadComplete()
+        }
+    }
+
     @Test func `a call gets its reply or the reason, and the connection goes on`() async throws {
         let server = try await RPCServer(port: 0) { request in
             switch String(buffer: request) {
@@ -229,13 +239,11 @@ import WireFormat
         }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         defer { group.shutdownGracefully { _ in } }
-        let client = try await RPCClientConnection.connect(
-            to: server.endpoint, with: PeerDialer(as: .ofApplication(as: .client)), on: group.next())
         // A client that reads slowly leaves the end of the reply in the server's socket.
-        let brake = client.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: .microseconds(50)) { _ in
-            usleep(2000)
-        }
-        defer { brake.cancel() }
+        let dialer = PeerDialer(
+            as: .ofApplication(as: .client), prepareChannel: { try $0.pipeline.syncOperations.addHandler(SlowReader()) }
+        )
+        let client = try await RPCClientConnection.connect(to: server.endpoint, with: dialer, on: group.next())
         async let reply = client.call(ByteBuffer(), timeout: .seconds(50))
         await beginnings.first { true }
         async let closed: Void = server.close(grace: .seconds(3600))
