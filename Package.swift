@@ -144,35 +144,35 @@ let package = Package(
     ],
     targets: [
         // Layer 0
-        module("PlantedBugs", in: "Foundation"),
-        module("StateMachines", in: "Foundation", [nioCore]),
+        module("PlantedBugs", in: "Support"),
+        module("StateMachines", in: "Libraries", [nioCore]),
         tests("StateMachines"),
-        module("Hashing", in: "Foundation", ["StateMachines"]),
+        module("Hashing", in: "Libraries", ["StateMachines"]),
         tests("Hashing", ["StateMachines"]),
-        module("RPCFraming", in: "Protocols", ["StateMachines"]),
-        module("JSONText", in: "Foundation"),
+        module("RPCFraming", in: "Libraries", ["StateMachines"]),
+        module("JSONText", in: "Support"),
         tests("JSONText"),
         module("VirtualTime", in: "Verification", [heap]),
         tests("VirtualTime", ["StateMachines"]),
         // Layer 1
-        module("Causality", in: "Protocols", ["PlantedBugs", "StateMachines", "Hashing"]),
+        module("Causality", in: "Libraries", ["PlantedBugs", "StateMachines", "Hashing"]),
         tests("Causality", ["StateMachines", "Hashing", "ClusterSimulator"]),
-        module("Ring", in: "Protocols", ["PlantedBugs", "StateMachines", "Hashing", heap]),
+        module("Ring", in: "Libraries", ["PlantedBugs", "StateMachines", "Hashing", heap]),
         tests("Ring", ["StateMachines", "Hashing"]),
-        module("Gossip", in: "Protocols", ["PlantedBugs", "StateMachines"]),
+        module("Gossip", in: "Libraries", ["PlantedBugs", "StateMachines"]),
         tests("Gossip", ["StateMachines", "VirtualTime"]),
-        module("Reconciliation", in: "Protocols", ["Hashing"]),
+        module("Reconciliation", in: "Node", ["Hashing"]),
         tests("Reconciliation", ["StateMachines"]),
-        module("RDBFormat", in: "Redis", ["StateMachines"]),
+        module("RDBFormat", in: "Databases", ["StateMachines"]),
         tests("RDBFormat", ["StateMachines"]),
         // Layer 2
-        module("Coordinator", in: "Protocols", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
+        module("Coordinator", in: "Libraries", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
         tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
         module(
-            "ReplicaHandoff", in: "Background", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
+            "ReplicaHandoff", in: "Node", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
         tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality", "WireFormat"]),
         module(
-            "AntiEntropy", in: "Background",
+            "AntiEntropy", in: "Node",
             ["PlantedBugs", "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff"]),
         tests(
             "AntiEntropy",
@@ -180,30 +180,31 @@ let package = Package(
                 "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
                 "VirtualDisk", "NodeCore", "StoreFixture",
             ]),
-        module("Consensus", in: "Protocols", ["PlantedBugs", "StateMachines", "Causality", "Coordinator"]),
+        module("Consensus", in: "Node", ["PlantedBugs", "StateMachines", "Causality", "Coordinator"]),
         tests("Consensus", ["StateMachines", "Causality", "Coordinator"]),
-        module("Reaping", in: "Background", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
+        module("Reaping", in: "Node", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
         tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
-        module("ClusterAdministration", in: "Libraries", ["StateMachines", "Causality"]),
+        module("ClusterAdministration", in: "Client", ["StateMachines", "Causality"]),
         tests("ClusterAdministration"),
-        module("AccessControl", in: "Security", ["PlantedBugs", "StateMachines"]),
+        module("AccessControl", in: "Interfaces", ["PlantedBugs", "StateMachines"]),
         tests("AccessControl", ["StateMachines"]),
-        module("LoadControl", in: "Protocols", ["PlantedBugs", "StateMachines", deque, heap]),
+        module("LoadControl", in: "Node", ["PlantedBugs", "StateMachines", deque, heap]),
         tests("LoadControl", ["StateMachines"]),
         // Layer 3
         module("Histories", in: "Verification", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
         tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
         module(
-            "Storage", in: "Store", ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
+            "Storage", in: "Libraries",
+            ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
         tests("Storage", ["StateMachines", "Hashing", "Causality", "Ring", "VirtualDisk", "PosixDisk"]),
-        module("VirtualDisk", in: "Store", ["StateMachines", "Storage"]),
+        module("VirtualDisk", in: "Libraries", ["StateMachines", "Storage"]),
         tests("VirtualDisk", ["StateMachines", "Storage"]),
         // zlib is the system's: zlib1g-dev on Debian.
         .systemLibrary(
-            name: "CSystemZlib", path: "Modules/Foundation/CSystemZlib", pkgConfig: "zlib",
+            name: "CSystemZlib", path: "Modules/Support/CSystemZlib", pkgConfig: "zlib",
             providers: [.apt(["zlib1g-dev"])]),
         module(
-            "WireFormat", in: "Protocols",
+            "WireFormat", in: "Client",
             [
                 "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
                 "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib", "Consensus",
@@ -216,23 +217,23 @@ let package = Package(
                 "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus", "ClusterAdministration",
             ]),
         module(
-            "KeyQueries", in: "Protocols",
+            "KeyQueries", in: "Client",
             ["StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat"]),
         tests("KeyQueries", ["StateMachines", "Causality", "Ring", "Coordinator"]),
         module(
-            "RowGroups", in: "Protocols",
+            "RowGroups", in: "Databases",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
         tests("RowGroups", ["StateMachines", "Causality", "Coordinator"]),
-        module("TableItems", in: "Tables", ["StateMachines"]),
+        module("TableItems", in: "Databases", ["StateMachines"]),
         tests("TableItems", ["StateMachines"]),
 
         // Layer 4
         module(
-            "TableEngine", in: "Tables",
+            "TableEngine", in: "Databases",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
         tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems", "IdealComponents"]),
         module(
-            "DynamoProtocol", in: "Tables",
+            "DynamoProtocol", in: "Databases",
             ["StateMachines", "Hashing", "JSONText", "Ring", "RowGroups", "TableItems", "TableEngine"]),
         tests(
             "DynamoProtocol", ["StateMachines", "Ring", "RowGroups", "TableItems", "TableEngine", "IdealComponents"]),
@@ -257,34 +258,34 @@ let package = Package(
             path: "Tests/StoreFixture", swiftSettings: settings),
         .target(name: "PortFixture", path: "Tests/PortFixture", swiftSettings: settings),
         module(
-            "Backup", in: "Background",
+            "Backup", in: "Backups",
             ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
         tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
         module(
-            "GroupSnapshots", in: "Archiving",
+            "GroupSnapshots", in: "Backups",
             ["PlantedBugs", "StateMachines", "Causality", "RowGroups", "TableEngine", "TableItems"]),
         tests("GroupSnapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems", "IdealComponents"]),
         module(
-            "ClusterArchive", in: "Archiving",
+            "ClusterArchive", in: "Backups",
             [
                 "Causality", "Coordinator", "GroupSnapshots", "Hashing", "KeyQueries", "NodeCore", "PlantedBugs",
                 "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat", deque,
             ]),
         module(
-            "Standby", in: "Archiving",
+            "Standby", in: "Backups",
             [
                 "Backup", "Causality", "ClusterArchive", "Coordinator", "DynamoProtocol", "GroupSnapshots", "Hashing",
                 "KeyQueries", "NodeCore", "PlantedBugs", "ReplicaHandoff", "Ring", "RowGroups", "StateMachines",
                 "TableEngine", "TableItems",
             ]),
         module(
-            "StandbyFollowing", in: "Archiving",
+            "StandbyFollowing", in: "Backups",
             [
                 "Backup", "Causality", "ClusterArchive", "Coordinator", "GroupSnapshots", "KeyQueries", "PlantedBugs",
                 "ReplicaHandoff", "Ring", "Standby", "StateMachines", "TableEngine", "TableItems",
             ]),
         module(
-            "TableBackups", in: "Archiving",
+            "TableBackups", in: "Backups",
             [
                 "Causality", "ClusterArchive", "DynamoProtocol", "GroupSnapshots", "Standby", "StateMachines",
                 "TableEngine", "TableItems",
@@ -298,7 +299,7 @@ let package = Package(
                 "TableEngine", "IdealComponents", "Standby", "StandbyFollowing", "TableBackups",
             ]),
         module(
-            "TableTriggers", in: "Tables",
+            "TableTriggers", in: "Databases",
             ["PlantedBugs", "StateMachines", "Causality", "GroupSnapshots", "TableEngine", "TableItems"]),
         tests("TableTriggers", ["GroupSnapshots", "TableEngine", "IdealComponents"]),
         module(
@@ -308,21 +309,21 @@ let package = Package(
                 "TableEngine", "GroupSnapshots", "ClusterArchive", "TableTriggers",
             ]),
         // The libraries' system calls, so that their Swift is the same on all platforms.
-        .target(name: "CPlatformCalls", path: "Modules/Foundation/CPlatformCalls"),
-        module("PosixDisk", in: "Store", ["CPlatformCalls", "StateMachines", "Storage", nioPosix]),
+        .target(name: "CPlatformCalls", path: "Modules/Support/CPlatformCalls"),
+        module("PosixDisk", in: "Libraries", ["CPlatformCalls", "StateMachines", "Storage", nioPosix]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
         module(
-            "RequestTracing", in: "Telemetry", ["StateMachines", "Causality", "Coordinator", "WireFormat", tracing]),
+            "RequestTracing", in: "Client", ["StateMachines", "Causality", "Coordinator", "WireFormat", tracing]),
         tests("RequestTracing", ["StateMachines", "WireFormat", tracing, inMemoryTracing]),
         module(
-            "TraceExport", in: "Telemetry",
+            "TraceExport", in: "Node",
             ["StateMachines", "RequestTracing", "HTTPPosting", tracing, logging, serviceLifecycle]),
         tests("TraceExport", ["StateMachines", "WireFormat", "RequestTracing", tracing, logging]),
         module("AsyncNodeService", in: "Node", ["StateMachines", "Coordinator", "NodeCore"]),
         tests("AsyncNodeService"),
         module(
-            "NodeMetrics", in: "Telemetry",
+            "NodeMetrics", in: "Node",
             [
                 "StateMachines", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage",
                 "WireFormat", "NodeCore", metrics,
@@ -331,11 +332,11 @@ let package = Package(
             "NodeMetrics",
             ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
         module(
-            "ClusterSecrets", in: "Security",
+            "ClusterSecrets", in: "Interfaces",
             ["AccessControl", "CPlatformCalls", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
         tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded, x509, asn1]),
         module(
-            "ArchivePlaces", in: "Archiving",
+            "ArchivePlaces", in: "Backups",
             [
                 "StateMachines", "Causality", "AccessControl", "Storage", "PosixDisk", "GroupSnapshots",
                 "ClusterArchive",
@@ -352,11 +353,11 @@ let package = Package(
             "NodeDynamoAPI", in: "Interfaces",
             ["Coordinator", "DynamoProtocol", "TableEngine", "NodeGate", "NodeMetrics", nioCore]),
         module(
-            "ConnectionAdmission", in: "Interfaces",
+            "ConnectionAdmission", in: "Libraries",
             ["CPlatformCalls", "StateMachines", nioCore, nioPosix]),
         tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
         module(
-            "RPC", in: "Interfaces",
+            "RPC", in: "Libraries",
             ["CPlatformCalls", "StateMachines", "RPCFraming", "ConnectionAdmission", nioCore, nioPosix, logging]),
         tests(
             "RPC",
@@ -368,7 +369,7 @@ let package = Package(
         module("AsyncCoordinator", in: "Libraries", ["StateMachines", "Causality", "Coordinator"]),
         tests("AsyncCoordinator", ["StateMachines", "Causality", "Coordinator"]),
         module(
-            "NodeSecurity", in: "Security",
+            "NodeSecurity", in: "Interfaces",
             [
                 "StateMachines", "AccessControl", "Storage", "WireFormat", "NodeCore", "ClusterSecrets", "NodeGate",
                 "ConnectionAdmission", "RPC", nioCore, logging,
@@ -376,7 +377,7 @@ let package = Package(
         tests(
             "NodeSecurity", ["AccessControl", "ClusterSecrets", "NodeCore", "NodeGate", nioCore, nioEmbedded, logging]),
         module(
-            "ClusterClient", in: "Libraries",
+            "ClusterClient", in: "Client",
             [
                 "KeyQueries", "AccessControl", "ClusterSecrets", "StateMachines", "Causality", "Coordinator",
                 "WireFormat", "RPC",
@@ -404,9 +405,9 @@ let package = Package(
                 "StateMachines", "Causality", "Coordinator", "KeyQueries", "Ring", "WireFormat", "RPC", "PortFixture",
                 nioCore, nioPosix, logging,
             ]),
-        .target(name: "CEmbeddedFiles", path: "Modules/Foundation/CEmbeddedFiles"),
+        .target(name: "CEmbeddedFiles", path: "Modules/Support/CEmbeddedFiles"),
         module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
-        module("HTTPPosting", in: "Interfaces", ["StateMachines", nioCore, nioPosix, nioHTTP1]),
+        module("HTTPPosting", in: "Support", ["StateMachines", nioCore, nioPosix, nioHTTP1]),
         tests("HTTPPosting", ["StateMachines", "PortFixture", nioCore, nioPosix]),
         module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
         tests(
@@ -430,7 +431,7 @@ let package = Package(
                 "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText", "AccessControl", "ClusterSecrets",
             ]),
         module(
-            "RedisCommands", in: "Redis",
+            "RedisCommands", in: "Databases",
             [
                 "StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups",
                 "RDBFormat", "PlantedBugs", deque,
@@ -445,9 +446,9 @@ let package = Package(
                 "RedisCommands", "ClusterArchive", "Storage", "Standby",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
-        .target(name: "CLua", path: "Modules/Foundation/CLua"),
+        .target(name: "CLua", path: "Modules/Support/CLua"),
         module(
-            "RedisScripts", in: "Redis",
+            "RedisScripts", in: "Databases",
             ["CLua", "StateMachines", "Causality", "Coordinator", "RowGroups", "RedisCommands", nioPosix]),
         tests("RedisScripts", ["StateMachines", "Coordinator", "RedisCommands"], excluding: ["replies.txt"]),
         module(
@@ -464,7 +465,7 @@ let package = Package(
                 "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
                 "KeyQueries", "AccessControl", "RowGroups", "NodeMetrics",
             ], excluding: ["Cases"]),
-        module("ProcessOutput", in: "Foundation", ["JSONText", deque, logging]),
+        module("ProcessOutput", in: "Support", ["JSONText", deque, logging]),
         tests("ProcessOutput", [logging]),
         // Layer 6
         module(
@@ -500,7 +501,7 @@ let package = Package(
             "NodeSettings",
             ["StateMachines", "Coordinator", "Storage", "NodeRuntime", "ProcessOutput", logging, "RequestTracing"]),
         module(
-            "Toystore", in: "Libraries",
+            "Toystore", in: "Client",
             [
                 "KeyQueries", "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService",
                 "ClusterClient",
@@ -537,7 +538,7 @@ let package = Package(
             ]),
         tests("ModelChecker"),
         // Functions for memory that Swift does not show.
-        .target(name: "CSystemMemory", path: "Modules/Foundation/CSystemMemory"),
+        .target(name: "CSystemMemory", path: "Modules/Support/CSystemMemory"),
         module(
             "NodeDaemon", in: "Node",
             [
@@ -556,7 +557,7 @@ let package = Package(
                 "ReplicaHandoff", "GroupSnapshots", "Standby",
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
-        .target(name: "CTunDevice", path: "Modules/Foundation/CTunDevice"),
+        .target(name: "CTunDevice", path: "Modules/Support/CTunDevice"),
         module(
             "Teardown", in: "Verification",
             [
@@ -617,7 +618,7 @@ let package = Package(
             ]),
         tests("toystore-node", ["NodeSettings", argumentParser]),
         // Forks, which Swift cannot do.
-        .target(name: "CCommandKeeper", path: "Modules/Foundation/CCommandKeeper"),
+        .target(name: "CCommandKeeper", path: "Modules/Support/CCommandKeeper"),
         executable(
             "toystore", in: "Executables/toystore",
             [

@@ -21,7 +21,7 @@ jobs:
       # apt upgrades by the version in the source, whatever the tag says.
       - name: Compare the tag with the version
         run: |
-          file=Modules/Foundation/StateMachines/Release.swift
+          file=Modules/Libraries/StateMachines/Release.swift
           grep -F "let version = \"${GITHUB_REF_NAME#v}\"" "$file" ||
             { echo "the tag $GITHUB_REF_NAME is not the version in $file"; exit 1; }
       - name: Build

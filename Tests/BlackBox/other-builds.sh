@@ -10,7 +10,7 @@ source "$root/Tests/BlackBox/lib/tagged.sh"
 venv=$root/.build/venv-zig
 require_packages python3-venv && require_python_package "$venv" ziglang 'ziglang==0.15.*' || exit 1
 for target in {aarch64,x86_64}-{macos.15.0,linux-musl}; do
-    for file in "$root"/Modules/Foundation/{CPlatformCalls,CSystemMemory}/*.c; do
+    for file in "$root"/Modules/Support/{CPlatformCalls,CSystemMemory}/*.c; do
         ZIG_GLOBAL_CACHE_DIR=$folder/zig ZIG_LOCAL_CACHE_DIR=$folder/zig "$venv/bin/python" -m ziglang cc -target "$target" \
             -Wall -Wextra -Werror -I "${file%/*}/include" -c "$file" -o "$folder/object.o" 2>"$folder/zig.log" ||
             fail "${file##*/} does not compile for $target" "$folder/zig.log"
