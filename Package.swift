@@ -19,7 +19,7 @@ let settings: [SwiftSetting] = [
 
 /// No request and no bulk copy passes these targets. Without optimization, they compile in a third of the time.
 let unoptimized: Set<String> = [
-    "NodeSettings", "NodeDashboard", "toystore-node", "toystore-sim", "toystore-teardown",
+    "NodeSettings", "toystore-node", "toystore-sim", "toystore-teardown",
 ]
 
 /// An optimized program contains Swift's libraries. It then runs without Swift, and a request takes a tenth less CPU.
@@ -90,19 +90,14 @@ let package = Package(
     // For the libraries. The node needs Linux.
     platforms: [.macOS(.v15)],
     products: [
-        library("StateMachines"), library("Hashing"), library("VirtualTime"), library("Causality"), library("Ring"),
-        library("Gossip"), library("Reconciliation"), library("AntiEntropy"), library("Reaping"),
-        library("Coordinator"), library("ReplicaHandoff"), library("Histories"), library("Storage"),
-        library("VirtualDisk"), library("WireFormat"), library("ClusterAdministration"),
-        library("PosixDisk"), library("GossipNetwork"), library("AsyncCoordinator"),
-        library("NodeCore"), library("Backup"),
-        library("ConnectionAdmission"), library("AsyncNodeService"), library("RPC"), library("NodeHTTPAPI"),
-        library("RequestTracing"), library("TraceExport"), library("NodeDashboard"), library("NodeMetrics"),
-        library("NodeRedisAPI"), library("NodeSettings"),
-        library("NodeRuntime"),
-        library("ClusterClient"),
-        library("Toystore"), library("ClusterSimulator"), library("ModelChecker"),
-        library("Teardown"), library("ToystoreHummingbird"), library("ToystoreSessions"),
+        // The libraries, with what their signatures need and their drivers
+        library("Hashing"), library("Ring"), library("Gossip"), library("Storage"), library("RPC"),
+        library("Coordinator"), library("Causality"), library("StateMachines"), library("GossipNetwork"),
+        library("AsyncCoordinator"), library("PosixDisk"), library("VirtualDisk"),
+        // For applications
+        library("ClusterClient"), library("Toystore"), library("ToystoreHummingbird"), library("ToystoreSessions"),
+        // For tests of other systems
+        library("Teardown"),
         .executable(name: "toystore-node", targets: ["toystore-node"]),
         .executable(name: "toystore", targets: ["toystore"]),
         .executable(name: "toystore-bench", targets: ["toystore-bench"]),
@@ -154,316 +149,304 @@ let package = Package(
         tests("JSONText"),
         module("VirtualTime", in: "Verification", [heap]),
         tests("VirtualTime", ["StateMachines"]),
+        // zlib is the system's: zlib1g-dev on Debian.
+        .systemLibrary(
+            name: "CSystemZlib", path: "Modules/Support/CSystemZlib", pkgConfig: "zlib",
+            providers: [.apt(["zlib1g-dev"])]),
+        module("ZlibDeflate", in: "Support", ["CSystemZlib", "StateMachines"]),
         // Layer 1
-        module("Causality", in: "Libraries", ["PlantedBugs", "StateMachines", "Hashing"]),
-        tests("Causality", ["StateMachines", "Hashing", "ClusterSimulator"]),
-        module("Ring", in: "Libraries", ["PlantedBugs", "StateMachines", "Hashing", heap]),
-        tests("Ring", ["StateMachines", "Hashing"]),
+        module("Causality", in: "Libraries", ["Hashing", "PlantedBugs", "StateMachines"]),
+        tests("Causality", ["ClusterSimulator", "Hashing", "StateMachines"]),
+        module("Ring", in: "Libraries", ["Hashing", "PlantedBugs", "StateMachines", heap]),
+        tests("Ring", ["Hashing", "StateMachines"]),
         module("Gossip", in: "Libraries", ["PlantedBugs", "StateMachines"]),
         tests("Gossip", ["StateMachines", "VirtualTime"]),
-        module("Reconciliation", in: "Node", ["Hashing"]),
-        tests("Reconciliation", ["StateMachines"]),
         module("RDBFormat", in: "Databases", ["StateMachines"]),
         tests("RDBFormat", ["StateMachines"]),
         // Layer 2
-        module("Coordinator", in: "Libraries", ["PlantedBugs", "StateMachines", "Ring", "Causality"]),
-        tests("Coordinator", ["StateMachines", "Ring", "Causality"]),
+        module("Coordinator", in: "Libraries", ["Causality", "PlantedBugs", "Ring", "StateMachines"]),
+        tests("Coordinator", ["Causality", "Ring", "StateMachines"]),
+        module("Consensus", in: "Node", ["Causality", "Coordinator", "PlantedBugs", "StateMachines"]),
+        tests("Consensus", ["Causality", "Coordinator", "StateMachines"]),
         module(
-            "ReplicaHandoff", in: "Node", ["PlantedBugs", "StateMachines", "Ring", "Causality", "Reconciliation"]),
-        tests("ReplicaHandoff", ["StateMachines", "VirtualTime", "Ring", "Causality", "WireFormat"]),
-        module(
-            "AntiEntropy", in: "Node",
-            ["PlantedBugs", "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff"]),
+            "ReplicaSync", in: "Node",
+            ["Causality", "Coordinator", "Hashing", "PlantedBugs", "Ring", "StateMachines", "ZlibDeflate"]),
         tests(
-            "AntiEntropy",
+            "ReplicaSync",
             [
-                "StateMachines", "Hashing", "Ring", "Causality", "Reconciliation", "ReplicaHandoff", "Storage",
-                "VirtualDisk", "NodeCore", "StoreFixture",
+                "Causality", "Hashing", "NodeControl", "NodeRequests", "Ring", "StateMachines", "Storage",
+                "StoreFixture", "VirtualDisk", "VirtualTime",
             ]),
-        module("Consensus", in: "Node", ["PlantedBugs", "StateMachines", "Causality", "Coordinator"]),
-        tests("Consensus", ["StateMachines", "Causality", "Coordinator"]),
-        module("Reaping", in: "Node", ["PlantedBugs", "StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
-        tests("Reaping", ["StateMachines", "Ring", "Causality", "ReplicaHandoff"]),
-        module("ClusterAdministration", in: "Client", ["StateMachines", "Causality"]),
-        tests("ClusterAdministration"),
+        module("ClusterMessages", in: "Client", ["Causality", "Coordinator", "Hashing", "Ring", "StateMachines"]),
+        tests("ClusterMessages"),
         module("AccessControl", in: "Interfaces", ["PlantedBugs", "StateMachines"]),
         tests("AccessControl", ["StateMachines"]),
         module("LoadControl", in: "Node", ["PlantedBugs", "StateMachines", deque, heap]),
         tests("LoadControl", ["StateMachines"]),
         // Layer 3
-        module("Histories", in: "Verification", ["StateMachines", "Hashing", "Causality", "Coordinator"]),
-        tests("Histories", ["StateMachines", "Causality", "Coordinator"]),
+        module("Histories", in: "Verification", ["Causality", "Coordinator", "Hashing", "StateMachines"]),
+        tests("Histories", ["Causality", "Coordinator", "StateMachines"]),
         module(
             "Storage", in: "Libraries",
-            ["CSystemMemory", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring"]),
-        tests("Storage", ["StateMachines", "Hashing", "Causality", "Ring", "VirtualDisk", "PosixDisk"]),
+            ["CSystemMemory", "Causality", "Hashing", "PlantedBugs", "Ring", "StateMachines"]),
+        tests("Storage", ["Causality", "Hashing", "PosixDisk", "Ring", "StateMachines", "VirtualDisk"]),
         module("VirtualDisk", in: "Libraries", ["StateMachines", "Storage"]),
         tests("VirtualDisk", ["StateMachines", "Storage"]),
-        // zlib is the system's: zlib1g-dev on Debian.
-        .systemLibrary(
-            name: "CSystemZlib", path: "Modules/Support/CSystemZlib", pkgConfig: "zlib",
-            providers: [.apt(["zlib1g-dev"])]),
-        module(
-            "WireFormat", in: "Client",
-            [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "ClusterAdministration", "CSystemZlib", "Consensus",
-                "RPCFraming",
-            ]),
-        tests(
-            "WireFormat",
-            [
-                "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator", "Reconciliation",
-                "ReplicaHandoff", "AntiEntropy", "Reaping", "CSystemZlib", "Consensus", "ClusterAdministration",
-            ]),
-        module(
-            "KeyQueries", in: "Client",
-            ["StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat"]),
-        tests("KeyQueries", ["StateMachines", "Causality", "Ring", "Coordinator"]),
-        module(
-            "RowGroups", in: "Databases",
-            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat"]),
-        tests("RowGroups", ["StateMachines", "Causality", "Coordinator"]),
+        module("KeyQueries", in: "Client", ["Causality", "Coordinator", "Hashing", "Ring", "StateMachines"]),
+        tests("KeyQueries", ["Causality", "Coordinator", "Ring", "StateMachines"]),
+        module("RowGroups", in: "Databases", ["Causality", "Coordinator", "Hashing", "PlantedBugs", "StateMachines"]),
+        tests("RowGroups", ["Causality", "Coordinator", "StateMachines"]),
         module("TableItems", in: "Databases", ["StateMachines"]),
         tests("TableItems", ["StateMachines"]),
-
         // Layer 4
         module(
             "TableEngine", in: "Databases",
-            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "RowGroups", "TableItems", heap]),
-        tests("TableEngine", ["StateMachines", "Causality", "RowGroups", "TableItems", "IdealComponents"]),
+            ["Causality", "Hashing", "PlantedBugs", "RowGroups", "StateMachines", "TableItems", heap]),
+        tests("TableEngine", ["Causality", "IdealComponents", "RowGroups", "StateMachines", "TableItems"]),
         module(
             "DynamoProtocol", in: "Databases",
-            ["StateMachines", "Hashing", "JSONText", "Ring", "RowGroups", "TableItems", "TableEngine"]),
+            ["Hashing", "JSONText", "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems"]),
         tests(
-            "DynamoProtocol", ["StateMachines", "Ring", "RowGroups", "TableItems", "TableEngine", "IdealComponents"]),
+            "DynamoProtocol", ["IdealComponents", "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems"]),
         module(
-            "NodeCore", in: "Node",
+            "NodeRequests", in: "Node",
             [
-                "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage", "WireFormat",
-                "ClusterAdministration", "Consensus", "RowGroups",
+                "Causality", "Consensus", "Coordinator", "Gossip", "Hashing", "PlantedBugs", "RPCFraming",
+                "ReplicaSync", "Ring", "RowGroups", "StateMachines", "Storage",
             ]),
         tests(
-            "NodeCore",
+            "NodeRequests",
             [
-                "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "ReplicaHandoff", "Storage",
-                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "StoreFixture", "ClusterSimulator", "Histories",
-                "VirtualTime", "Consensus", "RowGroups", "GroupKinds", "RedisCommands", "TableEngine", "TableItems",
-                "IdealComponents",
+                "Causality", "ClusterMessages", "Consensus", "Coordinator", "Hashing", "NodeControl", "ReplicaSync",
+                "Ring", "RowGroups", "StateMachines", "Storage", "StoreFixture", "VirtualDisk",
+            ]),
+        module(
+            "NodeControl", in: "Node",
+            [
+                "Causality", "ClusterMessages", "Coordinator", "Gossip", "Hashing", "KeyQueries", "NodeRequests",
+                "PlantedBugs", "RPCFraming", "ReplicaSync", "Ring", "StateMachines", "Storage",
+            ]),
+        tests(
+            "NodeControl",
+            [
+                "Causality", "ClusterMessages", "Coordinator", "Gossip", "Hashing", "NodeRequests", "RPCFraming",
+                "ReplicaSync", "Ring", "RowGroups", "StateMachines", "Storage", "StoreFixture", "VirtualDisk",
+            ]),
+        module(
+            "SimulatedNode", in: "Verification",
+            [
+                "Causality", "ClusterMessages", "Consensus", "Coordinator", "Gossip", "Hashing", "KeyQueries",
+                "NodeControl", "NodeRequests", "PlantedBugs", "RPCFraming", "ReplicaSync", "Ring", "RowGroups",
+                "StateMachines", "Storage",
+            ]),
+        tests(
+            "SimulatedNode",
+            [
+                "Causality", "ClusterMessages", "ClusterSimulator", "Coordinator", "Gossip", "GroupKinds", "Hashing",
+                "Histories", "IdealComponents", "KeyQueries", "NodeControl", "NodeRequests", "RPCFraming",
+                "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "StateMachines", "Storage", "StoreFixture",
+                "TableEngine", "TableItems", "VirtualDisk", "VirtualTime",
             ], excluding: ["Traces"]),
+        // The bytes of all messages, whichever module has their codecs
+        .testTarget(
+            name: "WireFormatTests",
+            dependencies: [
+                "CSystemZlib", "Causality", "ClusterMessages", "Consensus", "Coordinator", "Gossip", "NodeControl",
+                "NodeRequests", "RPCFraming", "ReplicaSync", "Ring", "StateMachines", "ZlibDeflate",
+            ], path: "Tests/WireFormatTests", swiftSettings: settings),
         .target(
-            name: "StoreFixture", dependencies: ["StateMachines", "Causality", "Ring", "Storage", "NodeCore"],
-            path: "Tests/StoreFixture", swiftSettings: settings),
+            name: "StoreFixture",
+            dependencies: [
+                "Causality", "NodeControl", "Ring", "StateMachines", "Storage", "VirtualDisk",
+            ], path: "Tests/StoreFixture", swiftSettings: settings),
         .target(name: "PortFixture", path: "Tests/PortFixture", swiftSettings: settings),
         module(
             "Backup", in: "Backups",
-            ["PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "WireFormat"]),
-        tests("Backup", ["StateMachines", "Hashing", "Causality", "Ring", "ReplicaHandoff", "Storage", "VirtualDisk"]),
+            ["Causality", "Hashing", "PlantedBugs", "ReplicaSync", "Ring", "StateMachines", "Storage"]),
+        tests("Backup", ["Causality", "Hashing", "ReplicaSync", "Ring", "StateMachines", "Storage", "VirtualDisk"]),
         module(
             "GroupSnapshots", in: "Backups",
-            ["PlantedBugs", "StateMachines", "Causality", "RowGroups", "TableEngine", "TableItems"]),
-        tests("GroupSnapshots", ["StateMachines", "RowGroups", "TableEngine", "TableItems", "IdealComponents"]),
+            ["Causality", "PlantedBugs", "RowGroups", "StateMachines", "TableEngine", "TableItems"]),
+        tests("GroupSnapshots", ["IdealComponents", "RowGroups", "StateMachines", "TableEngine", "TableItems"]),
         module(
             "ClusterArchive", in: "Backups",
             [
-                "Causality", "Coordinator", "GroupSnapshots", "Hashing", "KeyQueries", "NodeCore", "PlantedBugs",
-                "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat", deque,
+                "Causality", "Coordinator", "GroupSnapshots", "Hashing", "KeyQueries", "PlantedBugs", "Ring",
+                "RowGroups", "StateMachines", "TableEngine", "TableItems", "ZlibDeflate", deque,
             ]),
         module(
             "Standby", in: "Backups",
             [
-                "Backup", "Causality", "ClusterArchive", "Coordinator", "DynamoProtocol", "GroupSnapshots", "Hashing",
-                "KeyQueries", "NodeCore", "PlantedBugs", "ReplicaHandoff", "Ring", "RowGroups", "StateMachines",
-                "TableEngine", "TableItems",
-            ]),
-        module(
-            "StandbyFollowing", in: "Backups",
-            [
-                "Backup", "Causality", "ClusterArchive", "Coordinator", "GroupSnapshots", "KeyQueries", "PlantedBugs",
-                "ReplicaHandoff", "Ring", "Standby", "StateMachines", "TableEngine", "TableItems",
-            ]),
-        module(
-            "TableBackups", in: "Backups",
-            [
-                "Causality", "ClusterArchive", "DynamoProtocol", "GroupSnapshots", "Standby", "StateMachines",
-                "TableEngine", "TableItems",
+                "Backup", "Causality", "ClusterArchive", "ClusterMessages", "Coordinator", "DynamoProtocol",
+                "GroupSnapshots", "Hashing", "KeyQueries", "PlantedBugs", "ReplicaSync", "Ring", "RowGroups",
+                "StateMachines", "TableEngine", "TableItems",
             ]),
         tests(
             "ClusterArchive",
             [
-                "StateMachines", "TableItems", "GroupSnapshots", "Backup", "Causality", "Coordinator", "DynamoProtocol",
-                "Hashing", "GroupKinds", "NodeCore", "KeyQueries", "RedisCommands", "ReplicaHandoff", "Ring",
-                "RowGroups",
-                "TableEngine", "IdealComponents", "Standby", "StandbyFollowing", "TableBackups",
+                "Backup", "Causality", "ClusterMessages", "Coordinator", "DynamoProtocol", "GroupKinds",
+                "GroupSnapshots", "Hashing", "IdealComponents", "KeyQueries", "RedisCommands", "ReplicaSync", "Ring",
+                "RowGroups", "Standby", "StateMachines", "TableEngine", "TableItems",
             ]),
         module(
             "TableTriggers", in: "Databases",
-            ["PlantedBugs", "StateMachines", "Causality", "GroupSnapshots", "TableEngine", "TableItems"]),
-        tests("TableTriggers", ["GroupSnapshots", "TableEngine", "IdealComponents"]),
+            ["Causality", "GroupSnapshots", "PlantedBugs", "StateMachines", "TableEngine"]),
+        tests("TableTriggers", ["GroupSnapshots", "IdealComponents", "TableEngine"]),
         module(
             "IdealComponents", in: "Verification",
             [
-                "StateMachines", "VirtualTime", "Causality", "Coordinator", "KeyQueries", "RowGroups", "TableItems",
-                "TableEngine", "GroupSnapshots", "ClusterArchive", "TableTriggers",
+                "Causality", "ClusterArchive", "Coordinator", "GroupSnapshots", "KeyQueries", "RowGroups",
+                "StateMachines", "TableEngine", "TableItems", "TableTriggers", "VirtualTime",
             ]),
         // The libraries' system calls, so that their Swift is the same on all platforms.
         .target(name: "CPlatformCalls", path: "Modules/Support/CPlatformCalls"),
         module("PosixDisk", in: "Libraries", ["CPlatformCalls", "StateMachines", "Storage", nioPosix]),
         tests("PosixDisk", ["StateMachines", "Storage"]),
         // Layer 5
-        module(
-            "RequestTracing", in: "Client", ["StateMachines", "Causality", "Coordinator", "WireFormat", tracing]),
-        tests("RequestTracing", ["StateMachines", "WireFormat", tracing, inMemoryTracing]),
+        module("RequestTracing", in: "Client", ["Causality", "Coordinator", "StateMachines", tracing]),
+        tests("RequestTracing", ["Coordinator", "StateMachines", inMemoryTracing, tracing]),
         module(
             "TraceExport", in: "Node",
-            ["StateMachines", "RequestTracing", "HTTPPosting", tracing, logging, serviceLifecycle]),
-        tests("TraceExport", ["StateMachines", "WireFormat", "RequestTracing", tracing, logging]),
-        module("AsyncNodeService", in: "Node", ["StateMachines", "Coordinator", "NodeCore"]),
-        tests("AsyncNodeService"),
+            ["HTTPPosting", "RequestTracing", "StateMachines", logging, serviceLifecycle, tracing]),
+        tests("TraceExport", ["Coordinator", "RequestTracing", "StateMachines", logging, tracing]),
         module(
             "NodeMetrics", in: "Node",
             [
-                "StateMachines", "Ring", "Gossip", "Coordinator", "ReplicaHandoff", "AntiEntropy", "Reaping", "Storage",
-                "WireFormat", "NodeCore", metrics,
+                "ClusterMessages", "Coordinator", "Gossip", "NodeControl", "NodeRequests", "ReplicaSync", "Ring",
+                "StateMachines", "Storage", metrics,
             ]),
         tests(
             "NodeMetrics",
-            ["StateMachines", "Causality", "Ring", "Coordinator", "Storage", "WireFormat", "NodeCore", metricsTestKit]),
+            [
+                "Causality", "ClusterMessages", "Coordinator", "NodeControl", "NodeRequests", "Ring", "StateMachines",
+                metricsTestKit,
+            ]),
         module(
             "ClusterSecrets", in: "Interfaces",
-            ["AccessControl", "CPlatformCalls", nioCore, nioTLS, nioSSL, crypto, x509, asn1]),
-        tests("ClusterSecrets", [nioSSL, "AccessControl", nioCore, nioEmbedded, x509, asn1]),
+            ["AccessControl", "CPlatformCalls", asn1, crypto, nioCore, nioSSL, nioTLS, x509]),
+        tests("ClusterSecrets", ["AccessControl", asn1, nioCore, nioEmbedded, nioSSL, x509]),
         module(
             "ArchivePlaces", in: "Backups",
             [
-                "StateMachines", "Causality", "AccessControl", "Storage", "PosixDisk", "GroupSnapshots",
-                "ClusterArchive",
-                "ClusterSecrets", nioCore, nioPosix, nioHTTP1, nioLocks, nioSSL, crypto, httpClient,
+                "AccessControl", "Causality", "ClusterArchive", "ClusterSecrets", "GroupSnapshots", "PosixDisk",
+                "StateMachines", "Storage", crypto, httpClient, nioCore, nioHTTP1, nioLocks, nioPosix, nioSSL,
             ]),
-        tests("ArchivePlaces", ["ClusterArchive", nioCore, nioPosix, nioHTTP1, nioLocks]),
+        tests("ArchivePlaces", ["ClusterArchive", nioCore, nioHTTP1, nioLocks, nioPosix]),
         module(
             "NodeGate", in: "Interfaces",
             [
-                "KeyQueries", "StateMachines", "AccessControl", "LoadControl", "Causality", "Coordinator", "NodeCore",
-                "RowGroups", "AsyncNodeService", nioCore, tracing, "TableEngine", "DynamoProtocol", "NodeMetrics",
+                "AccessControl", "Causality", "ClusterMessages", "Coordinator", "DynamoProtocol", "KeyQueries",
+                "LoadControl", "NodeControl", "NodeMetrics", "RowGroups", "StateMachines", "TableEngine", nioCore,
+                tracing,
             ]),
-        module(
-            "NodeDynamoAPI", in: "Interfaces",
-            ["Coordinator", "DynamoProtocol", "TableEngine", "NodeGate", "NodeMetrics", nioCore]),
-        module(
-            "ConnectionAdmission", in: "Libraries",
-            ["CPlatformCalls", "StateMachines", nioCore, nioPosix]),
-        tests("ConnectionAdmission", ["StateMachines", nioCore, nioPosix, nioEmbedded]),
+        tests("NodeGate"),
+        module("ConnectionAdmission", in: "Libraries", ["CPlatformCalls", "StateMachines", nioCore, nioPosix]),
+        tests("ConnectionAdmission", ["StateMachines", nioCore, nioEmbedded, nioPosix]),
         module(
             "RPC", in: "Libraries",
-            ["CPlatformCalls", "StateMachines", "RPCFraming", "ConnectionAdmission", nioCore, nioPosix, logging]),
+            ["CPlatformCalls", "ConnectionAdmission", "RPCFraming", "StateMachines", logging, nioCore, nioPosix]),
         tests(
             "RPC",
-            ["StateMachines", "WireFormat", "ConnectionAdmission", "PortFixture", nioCore, nioPosix, nioEmbedded]),
+            ["ConnectionAdmission", "PortFixture", "RPCFraming", "StateMachines", nioCore, nioEmbedded, nioPosix]),
         module(
             "GossipNetwork", in: "Libraries",
-            ["CPlatformCalls", "StateMachines", "Gossip", "ConnectionAdmission", "RPC", nioCore, nioPosix]),
-        tests("GossipNetwork", ["StateMachines", "Gossip", "RPC", "PortFixture", nioCore, nioPosix]),
-        module("AsyncCoordinator", in: "Libraries", ["StateMachines", "Causality", "Coordinator"]),
-        tests("AsyncCoordinator", ["StateMachines", "Causality", "Coordinator"]),
+            ["CPlatformCalls", "ConnectionAdmission", "Gossip", "RPC", "StateMachines", nioCore, nioPosix]),
+        tests("GossipNetwork", ["Gossip", "PortFixture", "RPC", "StateMachines", nioCore, nioPosix]),
+        module("AsyncCoordinator", in: "Libraries", ["Causality", "Coordinator", "StateMachines"]),
+        tests("AsyncCoordinator", ["Causality", "Coordinator", "StateMachines"]),
         module(
             "NodeSecurity", in: "Interfaces",
             [
-                "StateMachines", "AccessControl", "Storage", "WireFormat", "NodeCore", "ClusterSecrets", "NodeGate",
-                "ConnectionAdmission", "RPC", nioCore, logging,
+                "AccessControl", "ClusterSecrets", "ConnectionAdmission", "NodeControl", "NodeGate", "RPC",
+                "RPCFraming", "StateMachines", "Storage", logging, nioCore,
             ]),
         tests(
-            "NodeSecurity", ["AccessControl", "ClusterSecrets", "NodeCore", "NodeGate", nioCore, nioEmbedded, logging]),
+            "NodeSecurity",
+            ["AccessControl", "ClusterSecrets", "NodeControl", "NodeGate", logging, nioCore, nioEmbedded]),
         module(
             "ClusterClient", in: "Client",
             [
-                "KeyQueries", "AccessControl", "ClusterSecrets", "StateMachines", "Causality", "Coordinator",
-                "WireFormat", "RPC",
-                nioCore, nioPosix, logging,
-                "RequestTracing", tracing, "Ring", "ClusterAdministration", metrics, serviceLifecycle,
+                "AccessControl", "Causality", "ClusterMessages", "ClusterSecrets", "Coordinator", "KeyQueries", "RPC",
+                "RPCFraming", "RequestTracing", "Ring", "StateMachines", logging, metrics, nioCore, nioPosix,
+                serviceLifecycle, tracing,
                 .product(
                     name: "Configuration", package: "swift-configuration", condition: .when(traits: ["ConfigReader"])),
             ]),
         tests(
             "ClusterClient",
             [
-                "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "WireFormat", "RPC", nioCore, nioPosix,
-                logging, metricsTestKit, "KeyQueries", "PortFixture",
+                "Causality", "ClusterMessages", "Coordinator", "Hashing", "KeyQueries", "PortFixture", "RPC",
+                "RPCFraming", "Ring", "StateMachines", logging, metricsTestKit, nioCore, nioPosix,
             ]),
         module(
             "ClusterLoadGenerator", in: "Verification",
             [
-                "StateMachines", "Hashing", "Causality", "Coordinator", "KeyQueries", "WireFormat", "RPC", nioCore,
-                nioPosix,
-                logging, histogram,
+                "Causality", "ClusterMessages", "Coordinator", "Hashing", "KeyQueries", "RPC", "RPCFraming",
+                "StateMachines", histogram, logging, nioCore, nioPosix,
             ]),
         tests(
             "ClusterLoadGenerator",
             [
-                "StateMachines", "Causality", "Coordinator", "KeyQueries", "Ring", "WireFormat", "RPC", "PortFixture",
-                nioCore, nioPosix, logging,
+                "Causality", "ClusterMessages", "Coordinator", "KeyQueries", "PortFixture", "RPC", "RPCFraming", "Ring",
+                "StateMachines", logging, nioCore, nioPosix,
             ]),
         .target(name: "CEmbeddedFiles", path: "Modules/Support/CEmbeddedFiles"),
-        module("NodeDashboard", in: "Interfaces", ["CEmbeddedFiles"], excluding: ["Page"]),
-        module("HTTPPosting", in: "Support", ["StateMachines", nioCore, nioPosix, nioHTTP1]),
-        tests("HTTPPosting", ["StateMachines", "PortFixture", nioCore, nioPosix]),
-        module("HTTPServing", in: "Interfaces", ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1]),
+        module("HTTPPosting", in: "Support", ["StateMachines", nioCore, nioHTTP1, nioPosix]),
+        tests("HTTPPosting", ["PortFixture", "StateMachines", nioCore, nioPosix]),
+        module("HTTPServing", in: "Interfaces", ["ConnectionAdmission", "StateMachines", nioCore, nioHTTP1]),
         tests(
             "HTTPServing",
-            ["StateMachines", "ConnectionAdmission", nioCore, nioHTTP1, nioEmbedded, nioPosix, serviceLifecycle]),
+            ["ConnectionAdmission", "StateMachines", nioCore, nioEmbedded, nioHTTP1, nioPosix, serviceLifecycle]),
         module(
             "NodeHTTPAPI", in: "Interfaces",
             [
-                "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "AsyncNodeService",
-                "ConnectionAdmission", "HTTPServing", "JSONText",
-                nioHTTP1, nioCore, "NodeGate", serviceLifecycle, "WireFormat", "RequestTracing", tracing,
-                "Ring", "Gossip", "ReplicaHandoff", "NodeDashboard", "NodeMetrics",
-                "AccessControl", "DynamoProtocol", "CSystemZlib", "RedisCommands", "RowGroups", "NodeDynamoAPI",
-                "CEmbeddedFiles",
-            ], excluding: ["openapi.json"]),
+                "AccessControl", "CEmbeddedFiles", "CSystemZlib", "Causality", "ClusterMessages", "ConnectionAdmission",
+                "Coordinator", "DynamoProtocol", "Gossip", "HTTPServing", "JSONText", "KeyQueries", "NodeControl",
+                "NodeGate", "NodeMetrics", "RedisCommands", "ReplicaSync", "RequestTracing", "Ring", "RowGroups",
+                "StateMachines", nioCore, nioHTTP1, serviceLifecycle, tracing,
+            ], excluding: ["openapi.json", "Dashboard/Page"]),
         tests(
             "NodeHTTPAPI",
             [
-                "StateMachines", "Causality", "Coordinator", "Ring", "NodeCore", "ConnectionAdmission", nioHTTP1,
-                serviceLifecycle, nioCore, nioPosix, nioEmbedded, logging, "RequestTracing", "TraceExport", tracing,
-                "NodeDashboard", "NodeGate", "KeyQueries", "HTTPServing", "JSONText", "AccessControl", "ClusterSecrets",
+                "AccessControl", "Causality", "ClusterMessages", "ClusterSecrets", "ConnectionAdmission", "Coordinator",
+                "HTTPServing", "KeyQueries", "NodeControl", "NodeGate", "NodeRequests", "RequestTracing", "Ring",
+                "StateMachines", "TraceExport", logging, nioCore, nioEmbedded, nioHTTP1, nioPosix, serviceLifecycle,
+                tracing,
             ]),
         module(
             "RedisCommands", in: "Databases",
             [
-                "StateMachines", "Causality", "Coordinator", "Consensus", "JSONText", "Hashing", "RowGroups",
-                "RDBFormat", "PlantedBugs", deque,
+                "Causality", "Consensus", "Coordinator", "Hashing", "JSONText", "PlantedBugs", "RDBFormat", "RowGroups",
+                "StateMachines", deque,
             ]),
         tests(
-            "RedisCommands", ["StateMachines", "Causality", "Coordinator", "RowGroups", "RDBFormat"],
-            excluding: ["Cases"]),
+            "RedisCommands",
+            ["Causality", "Coordinator", "RDBFormat", "RowGroups", "StateMachines"], excluding: ["Cases"]),
         module(
             "GroupKinds", in: "Node",
             [
-                "StateMachines", "Causality", "ClusterAdministration", "RowGroups", "TableEngine", "GroupSnapshots",
-                "RedisCommands", "ClusterArchive", "Storage", "Standby",
+                "Causality", "ClusterArchive", "ClusterMessages", "GroupSnapshots", "RedisCommands", "RowGroups",
+                "Standby", "StateMachines", "Storage", "TableEngine",
             ]),
         // Loads Lua at run time, and keeps its longjmp away from Swift.
         .target(name: "CLua", path: "Modules/Support/CLua"),
         module(
             "RedisScripts", in: "Databases",
-            ["CLua", "StateMachines", "Causality", "Coordinator", "RowGroups", "RedisCommands", nioPosix]),
-        tests("RedisScripts", ["StateMachines", "Coordinator", "RedisCommands"], excluding: ["replies.txt"]),
+            ["CLua", "Causality", "Coordinator", "RedisCommands", "RowGroups", "StateMachines", nioPosix]),
+        tests("RedisScripts", ["Coordinator", "RedisCommands", "StateMachines"], excluding: ["replies.txt"]),
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
-                "KeyQueries", "StateMachines", "Causality", "Coordinator", "NodeCore", "NodeMetrics", "RedisCommands",
-                "RedisScripts", "RowGroups",
-                "ConnectionAdmission", "NodeGate", nioCore, serviceLifecycle, "RequestTracing", tracing, deque,
+                "Causality", "ClusterMessages", "ConnectionAdmission", "Coordinator", "KeyQueries", "NodeControl",
+                "NodeGate", "NodeMetrics", "NodeRequests", "RedisCommands", "RedisScripts", "RequestTracing",
+                "RowGroups", "StateMachines", deque, nioCore, serviceLifecycle, tracing,
             ]),
         tests(
             "NodeRedisAPI",
             [
-                "StateMachines", "Causality", "Coordinator", "NodeCore", "ConnectionAdmission", nioCore, nioEmbedded,
-                "RequestTracing", tracing, inMemoryTracing, "NodeGate", "Consensus", "RedisCommands", "RedisScripts",
-                "KeyQueries", "AccessControl", "RowGroups", "NodeMetrics",
+                "AccessControl", "Causality", "ClusterMessages", "ConnectionAdmission", "Consensus", "Coordinator",
+                "KeyQueries", "NodeControl", "NodeGate", "NodeMetrics", "RedisCommands", "RedisScripts",
+                "RequestTracing", "RowGroups", "StateMachines", inMemoryTracing, nioCore, nioEmbedded, tracing,
             ], excluding: ["Cases"]),
         module("ProcessOutput", in: "Support", ["JSONText", deque, logging]),
         tests("ProcessOutput", [logging]),
@@ -471,70 +454,68 @@ let package = Package(
         module(
             "NodeRuntime", in: "Node",
             [
-                "KeyQueries", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "ReplicaHandoff", "Storage", "NodeDynamoAPI",
-                "AntiEntropy", "Reaping", "VirtualDisk", "WireFormat", "NodeCore", "Backup", "DynamoProtocol",
-                "PosixDisk", "ConnectionAdmission", "RPC", nioCore, nioPosix, logging, "RequestTracing", tracing,
-                "NodeMetrics", metrics, "NodeGate", "Consensus", "RedisScripts", "AccessControl", "ClusterSecrets",
-                "NodeSecurity", "LoadControl", "CSystemMemory", "RedisCommands", "RowGroups", "TableEngine",
-                "GroupKinds", deque, "ClusterArchive", "GroupSnapshots", "TableItems", "ArchivePlaces", "GossipNetwork",
-                "Standby", "TableBackups", "RPCFraming",
+                "AccessControl", "ArchivePlaces", "Backup", "CSystemMemory", "Causality", "ClusterArchive",
+                "ClusterMessages", "ClusterSecrets", "ConnectionAdmission", "Consensus", "Coordinator",
+                "DynamoProtocol", "Gossip", "GossipNetwork", "GroupKinds", "GroupSnapshots", "Hashing", "KeyQueries",
+                "LoadControl", "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests", "NodeSecurity", "PosixDisk",
+                "RPC", "RPCFraming", "RedisCommands", "RedisScripts", "ReplicaSync", "RequestTracing", "Ring",
+                "RowGroups", "Standby", "StateMachines", "Storage", "TableEngine", "TableItems", "VirtualDisk", deque,
+                logging, metrics, nioCore, nioPosix, tracing,
             ]),
         tests(
             "NodeRuntime",
             [
-                "StateMachines", "Causality", "Coordinator", "Gossip", "Ring", "Storage", "VirtualDisk", "PosixDisk",
-                "NodeCore", "AsyncNodeService", "RPC", "StoreFixture", "PortFixture", "Backup", "ReplicaHandoff",
-                "WireFormat", "KeyQueries", "NodeGate", "NodeMetrics", nioCore, nioEmbedded, "TableEngine",
-                nioPosix, logging, "RequestTracing", tracing, inMemoryTracing, "Hashing", "RedisCommands", "RowGroups",
-                "TableItems", "ArchivePlaces", "ClusterArchive", "GroupSnapshots", "ConnectionAdmission",
-                "IdealComponents", "Standby",
+                "ArchivePlaces", "Backup", "Causality", "ClusterArchive", "ClusterMessages", "ConnectionAdmission",
+                "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing", "IdealComponents", "KeyQueries",
+                "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests", "PortFixture", "PosixDisk", "RPC",
+                "RPCFraming", "RedisCommands", "ReplicaSync", "RequestTracing", "Ring", "RowGroups", "Standby",
+                "StateMachines", "Storage", "StoreFixture", "TableEngine", "TableItems", "VirtualDisk", inMemoryTracing,
+                logging, nioCore, nioEmbedded, nioPosix, tracing,
             ]),
         module(
             "NodeSettings", in: "Node",
             [
-                "StateMachines", "Ring", "Coordinator", "Storage", "WireFormat", "ProcessOutput", "NodeRuntime",
-                logging,
-                yams, "RequestTracing", "ClusterSecrets",
+                "ClusterSecrets", "Coordinator", "NodeControl", "NodeRuntime", "ProcessOutput", "RequestTracing",
+                "Ring", "StateMachines", "Storage", logging, yams,
             ]),
         tests(
             "NodeSettings",
-            ["StateMachines", "Coordinator", "Storage", "NodeRuntime", "ProcessOutput", logging, "RequestTracing"]),
+            [
+                "Coordinator", "NodeControl", "NodeRuntime", "ProcessOutput", "RequestTracing", "StateMachines",
+                "Storage", logging,
+            ]),
         module(
             "Toystore", in: "Client",
             [
-                "KeyQueries", "StateMachines", "Causality", "Coordinator", "Storage", "NodeCore", "AsyncNodeService",
-                "ClusterClient",
-                "NodeRuntime", "NodeGate", "RPC",
-                serviceLifecycle, logging, "RequestTracing",
+                "Causality", "ClusterClient", "ClusterMessages", "Coordinator", "KeyQueries", "NodeControl", "NodeGate",
+                "NodeRuntime", "RequestTracing", "StateMachines", "Storage", logging, serviceLifecycle,
             ]),
         tests(
             "Toystore",
             [
-                "Hashing", "NodeCore", "NodeRuntime", nioCore, nioPosix, serviceLifecycle, logging, tracing,
-                inMemoryTracing, metricsTestKit, "NodeGate", "Coordinator", "Causality", "RPC", "WireFormat",
+                "Causality", "Coordinator", "Hashing", "NodeGate", "NodeRequests", "NodeRuntime", "RPC", "RPCFraming",
+                "StateMachines", inMemoryTracing, logging, metricsTestKit, nioCore, nioPosix, serviceLifecycle, tracing,
             ]),
         module(
             "ClusterSimulator", in: "Verification",
             [
-                "KeyQueries", "PlantedBugs", "StateMachines", "Hashing", "Causality", "Ring", "Gossip", "Coordinator",
-                "Consensus", "Reconciliation", "ReplicaHandoff", "AntiEntropy", "Reaping", "Histories",
-                "Storage", "VirtualDisk", "WireFormat", "VirtualTime", "NodeCore", "Backup", "ProcessOutput", deque,
-                "AccessControl", "LoadControl", "RowGroups", "TableItems", "TableEngine", "RedisCommands", "GroupKinds",
-                "ClusterAdministration", "GroupSnapshots", "ClusterArchive", "TableTriggers", "IdealComponents",
-                "Standby", "StandbyFollowing",
+                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterMessages", "Consensus", "Coordinator",
+                "Gossip", "GroupKinds", "GroupSnapshots", "Hashing", "Histories", "IdealComponents", "KeyQueries",
+                "LoadControl", "NodeControl", "NodeRequests", "PlantedBugs", "ProcessOutput", "RPCFraming",
+                "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "SimulatedNode", "Standby", "StateMachines",
+                "Storage", "TableEngine", "TableItems", "TableTriggers", "VirtualDisk", "VirtualTime", deque,
             ]),
         tests(
             "ClusterSimulator",
             [
-                "PlantedBugs", "StateMachines", "VirtualTime", "Causality", "Coordinator", "Gossip", "Histories",
-                "Storage",
+                "Causality", "Coordinator", "Gossip", "Histories", "PlantedBugs", "RPCFraming", "Ring", "StateMachines",
+                "Storage", "VirtualTime",
             ]),
         module(
             "ModelChecker", in: "Verification",
             [
-                "StateMachines", "Hashing", "Causality", "Ring", "Coordinator", "Storage", "VirtualDisk", "WireFormat",
-                "NodeCore", "Consensus", "ReplicaHandoff",
+                "Causality", "Consensus", "Coordinator", "Hashing", "NodeControl", "NodeRequests", "RPCFraming",
+                "ReplicaSync", "Ring", "SimulatedNode", "StateMachines", "Storage", "VirtualDisk",
             ]),
         tests("ModelChecker"),
         // Functions for memory that Swift does not show.
@@ -542,77 +523,76 @@ let package = Package(
         module(
             "NodeDaemon", in: "Node",
             [
-                "CSystemMemory", "StateMachines", "ProcessOutput", "NodeSettings", "NodeRuntime", "NodeHTTPAPI",
-                serviceLifecycle, unixSignals, logging, "RequestTracing", "TraceExport", "NodeCore", "NodeRedisAPI",
+                "CSystemMemory", "NodeControl", "NodeHTTPAPI", "NodeRedisAPI", "NodeRuntime", "NodeSettings",
+                "ProcessOutput", "RequestTracing", "StateMachines", "TraceExport", logging, serviceLifecycle,
+                unixSignals,
             ]),
         tests(
             "NodeDaemon",
             [
-                "KeyQueries", "StateMachines", "Causality", "Coordinator", "Ring", "WireFormat", "NodeCore", "Backup",
-                "LoadControl",
-                "NodeGate",
-                "AsyncNodeService", "ConnectionAdmission", "RPC", "ClusterClient", "NodeHTTPAPI", "NodeRedisAPI",
-                "NodeRuntime", "NodeSettings", "Toystore", "AccessControl", "ClusterSecrets", nioCore, nioPosix,
-                logging, "DynamoProtocol", "RedisCommands", "RowGroups", "ClusterArchive", "TableItems",
-                "ReplicaHandoff", "GroupSnapshots", "Standby",
+                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "ClusterSecrets", "ConnectionAdmission", "Coordinator", "DynamoProtocol", "GroupSnapshots",
+                "KeyQueries", "LoadControl", "NodeControl", "NodeGate", "NodeHTTPAPI", "NodeRedisAPI", "NodeRuntime",
+                "NodeSettings", "RPC", "RPCFraming", "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "Standby",
+                "StateMachines", "TableItems", "Toystore", logging, nioCore, nioPosix,
             ]),
         // Creates a network device, which takes a structure that Swift does not show.
         .target(name: "CTunDevice", path: "Modules/Support/CTunDevice"),
         module(
             "Teardown", in: "Verification",
             [
-                "CTunDevice", "StateMachines", "Hashing", "Causality", "Coordinator", "Histories", "WireFormat", "RPC",
-                "ClusterAdministration", "ClusterClient", "ProcessOutput", subprocess, heap, nioCore, nioPosix,
-                nioHTTP1,
+                "CTunDevice", "Causality", "ClusterClient", "ClusterMessages", "Coordinator", "Histories",
+                "ProcessOutput", "RPC", "RPCFraming", "StateMachines", "ZlibDeflate", heap, nioCore, nioHTTP1, nioPosix,
+                subprocess,
             ]),
         tests(
             "Teardown",
             [
-                "StateMachines", "Causality", "Coordinator", "Consensus", "Histories", "ClusterAdministration",
-                "ClusterClient", subprocess, nioHTTP1,
+                "Causality", "ClusterClient", "ClusterMessages", "Consensus", "Coordinator", "Histories",
+                "StateMachines", nioCore, nioHTTP1, subprocess,
             ]),
         // Adapters. Their tests are in Modules/Adapters/Package.swift, which turns the trait on.
         module(
             "ToystoreHummingbird", in: "Adapters/Sources",
             [
-                "StateMachines", "Causality", "ClusterClient",
+                "Causality", "ClusterClient", "StateMachines",
                 .product(name: "Hummingbird", package: "hummingbird", condition: .when(traits: ["Hummingbird"])),
             ]),
-        module("ToystoreSessions", in: "Adapters/Sources", ["StateMachines", "Causality", "ClusterClient"]),
+        module("ToystoreSessions", in: "Adapters/Sources", ["Causality", "ClusterClient", "StateMachines"]),
         module(
             "CommandSupport", in: "CommandLine",
             [
-                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "Coordinator",
-                "DynamoProtocol", "GroupKinds", "GroupSnapshots", "JSONText", "KeyQueries", "NodeCore", "ProcessOutput",
-                "RPC", "RedisCommands", "Ring", "RowGroups", "StateMachines", "TableEngine", "TableItems", "WireFormat",
-                argumentParser, nioLocks, "ReplicaHandoff", "Standby",
+                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "Coordinator", "DynamoProtocol", "GroupKinds", "GroupSnapshots", "JSONText", "KeyQueries",
+                "NodeControl", "NodeRequests", "ProcessOutput", "RPC", "RedisCommands", "ReplicaSync", "Ring",
+                "RowGroups", "Standby", "StateMachines", "TableEngine", "TableItems", argumentParser, nioLocks,
             ]),
         module(
             "DataExports", in: "CommandLine",
             [
                 "Backup", "CSystemZlib", "Causality", "ClusterClient", "CommandSupport", "Coordinator", "Hashing",
-                "NodeCore", "ProcessOutput", "RedisCommands", "Ring", "StateMachines",
+                "ProcessOutput", "RedisCommands", "Ring", "StateMachines",
             ]),
         module(
             "DataBackups", in: "CommandLine",
             [
                 "AccessControl", "ArchivePlaces", "Backup", "Causality", "ClusterArchive", "ClusterClient",
-                "CommandSupport", "Coordinator", "DataExports", "DynamoProtocol", "GroupSnapshots", "NodeCore",
-                "NodeSecurity", "PosixDisk", "ProcessOutput", "RedisCommands", "ReplicaHandoff", "Ring",
-                "StateMachines", "Storage", "TableEngine", "TableItems", argumentParser, "Standby", "StandbyFollowing",
+                "ClusterMessages", "CommandSupport", "Coordinator", "DataExports", "DynamoProtocol", "GroupSnapshots",
+                "NodeControl", "NodeSecurity", "PosixDisk", "ProcessOutput", "RedisCommands", "ReplicaSync", "Ring",
+                "Standby", "StateMachines", "Storage", "TableEngine", "TableItems", argumentParser,
             ]),
         module(
             "RedisImports", in: "CommandLine",
             [
                 "Backup", "Causality", "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator",
-                "DataExports", "ProcessOutput", "RDBFormat", "RedisCommands", "StateMachines", argumentParser, nioLocks,
-                nioCore, nioPosix, nioSSL,
+                "DataExports", "ProcessOutput", "RDBFormat", "RedisCommands", "StateMachines", argumentParser, nioCore,
+                nioLocks, nioPosix, nioSSL,
             ]),
         // Executables
         executable(
             "toystore-node", in: "Executables/toystore-node",
             [
-                "PlantedBugs", "StateMachines", "ProcessOutput", "NodeSettings", "NodeDaemon", argumentParser,
+                "NodeDaemon", "NodeSettings", "ProcessOutput", "StateMachines", argumentParser,
                 // It has the list of the bugs.
                 .target(name: "ClusterSimulator", condition: .when(traits: ["PlantedBugs"])),
             ]),
@@ -623,11 +603,11 @@ let package = Package(
             "toystore", in: "Executables/toystore",
             [
                 "AccessControl", "ArchivePlaces", "Backup", "CCommandKeeper", "Causality", "ClusterArchive",
-                "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator", "DataBackups", "DataExports",
-                "DynamoProtocol", "GroupKinds", "KeyQueries", "NodeCore", "PosixDisk", "ProcessOutput", "RedisCommands",
-                "RedisImports", "Ring", "StateMachines", "Storage", "TableEngine", "TableTriggers", "WireFormat",
-                argumentParser, heap, nioLocks, nioCore, nioHTTP1, nioPosix, nioSSL, "StandbyFollowing", "Standby",
-                "HTTPPosting",
+                "ClusterClient", "ClusterMessages", "ClusterSecrets", "CommandSupport", "Coordinator", "DataBackups",
+                "DataExports", "DynamoProtocol", "GroupKinds", "HTTPPosting", "KeyQueries", "NodeControl",
+                "NodeRequests", "PosixDisk", "ProcessOutput", "RPCFraming", "RedisCommands", "RedisImports", "Ring",
+                "Standby", "StateMachines", "Storage", "TableEngine", "TableTriggers", argumentParser, heap, nioCore,
+                nioHTTP1, nioLocks, nioPosix, nioSSL,
             ]),
         .target(
             name: "toystore-cluster-programs", dependencies: ["toystore-node", "toystore"],
@@ -636,63 +616,55 @@ let package = Package(
         .testTarget(
             name: "toystore-commandTests",
             dependencies: [
-                "toystore", "StateMachines", "Causality", "Coordinator", "WireFormat", "NodeCore", "RPC",
-                "ClusterClient", "ProcessOutput", "Backup", "Ring", "ReplicaHandoff", "Storage", nioCore, nioPosix,
-                "KeyQueries", "PosixDisk", "AccessControl", "NodeSecurity", "GroupSnapshots", "TableItems",
-                "ClusterArchive",
-                "TableTriggers", "IdealComponents", "CommandSupport", "DataExports", "DataBackups", "Standby",
-                "StandbyFollowing", "HTTPPosting",
+                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "CommandSupport", "Coordinator", "DataBackups", "DataExports", "GroupSnapshots", "HTTPPosting",
+                "IdealComponents", "KeyQueries", "NodeControl", "NodeRequests", "NodeSecurity", "PosixDisk",
+                "ProcessOutput", "RPC", "RPCFraming", "ReplicaSync", "Ring", "Standby", "StateMachines", "Storage",
+                "TableEngine", "TableItems", "TableTriggers", "toystore", argumentParser, nioCore, nioPosix,
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",
             [
-                "StateMachines", "Hashing", "Ring", "Coordinator", "Storage", "ClusterLoadGenerator", "NodeRuntime",
-                "ProcessOutput", "ClusterClient", "WireFormat",
-                nioCore, logging,
-                argumentParser,
+                "ClusterClient", "ClusterLoadGenerator", "ClusterMessages", "Coordinator", "Hashing", "NodeRuntime",
+                "ProcessOutput", "Ring", "StateMachines", "Storage", argumentParser, logging, nioCore,
             ]),
         tests(
             "toystore-bench",
-            ["StateMachines", "Ring", "ClusterLoadGenerator", "Coordinator", "NodeRuntime", logging, argumentParser]),
+            ["ClusterLoadGenerator", "Coordinator", "NodeRuntime", "Ring", "StateMachines", argumentParser, logging]),
         executable(
             "toystore-sim", in: "Executables/toystore-sim",
             [
-                "PlantedBugs", "StateMachines", "Histories", "ClusterSimulator", "ModelChecker", "ProcessOutput",
+                "ClusterSimulator", "Histories", "ModelChecker", "PlantedBugs", "ProcessOutput", "StateMachines",
                 argumentParser,
             ]),
         executable(
             "toystore-teardown", in: "Executables/toystore-teardown",
-            [
-                "StateMachines", "Causality", "Coordinator", "Teardown", "ProcessOutput", nioCore, nioPosix,
-                argumentParser,
-            ]),
-        tests(
-            "toystore-teardown", ["StateMachines", "Causality", "Coordinator", "Histories", "Teardown", nioCore]),
+            ["Causality", "Coordinator", "ProcessOutput", "StateMachines", "Teardown", argumentParser, nioCore]),
+        tests("toystore-teardown", ["Causality", "Coordinator", "StateMachines", "Teardown", nioCore]),
         // The examples of the documentation, which can only use what other packages can
         .testTarget(
             name: "ExamplesTests",
-            dependencies: [
-                "StateMachines", "Causality", "Coordinator", "Toystore", nioCore,
-            ], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
+            dependencies: ["Toystore"], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
         .testTarget(
-            name: "TeardownExamplesTests", dependencies: ["StateMachines", "Causality", "Coordinator", "Teardown"],
-            path: "Tests/TeardownExamplesTests", packageAccess: false, swiftSettings: settings),
+            name: "TeardownExamplesTests",
+            dependencies: [
+                "Causality", "Coordinator", "StateMachines", "Teardown",
+            ], path: "Tests/TeardownExamplesTests", packageAccess: false, swiftSettings: settings),
         // Benchmarks
         executable(
             "toystore-cluster-demo", in: "Benchmarks/ClusterDemo",
             [
-                "StateMachines", "Hashing", "Causality", "Coordinator", "WireFormat", "ClusterAdministration", "RPC",
-                "Teardown", "ProcessOutput", nioCore, nioPosix,
+                "Causality", "ClusterMessages", "Coordinator", "Hashing", "ProcessOutput", "RPC", "RPCFraming",
+                "StateMachines", "Teardown", nioCore, nioPosix,
             ]),
         executable(
-            "toystore-failover", in: "Benchmarks/Failover",
-            ["StateMachines", "Coordinator", "ClusterClient", argumentParser], excluding: ["run"]),
+            "toystore-failover", in: "Benchmarks/Failover", ["ClusterClient", argumentParser], excluding: ["run"]),
         executable(
             "toystore-storage-table", in: "Benchmarks/StorageTable",
-            ["PosixDisk", "Hashing", "Ring", "StateMachines", "Storage"]),
+            ["Hashing", "PosixDisk", "Ring", "StateMachines", "Storage"]),
         executable(
             "toystore-store-filler", in: "Benchmarks/StoreFiller",
-            ["Causality", "Hashing", "NodeCore", "PosixDisk", "Ring", "StateMachines", "Storage"]),
+            ["Causality", "Hashing", "NodeControl", "PosixDisk", "Ring", "StateMachines", "Storage"]),
     ],
     swiftLanguageModes: [.v6]
 )

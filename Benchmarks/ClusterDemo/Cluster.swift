@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import Teardown
 
 /// The nodes of the demo, and what they still have to do.

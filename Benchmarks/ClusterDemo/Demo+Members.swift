@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import Teardown
 
 /// What happens to the members while the load goes on.

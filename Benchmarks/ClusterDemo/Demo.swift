@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import Foundation
 import Teardown
 

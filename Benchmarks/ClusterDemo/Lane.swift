@@ -1,8 +1,8 @@
 import Coordinator
 import NIOCore
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// One connection of a pass to a node, with many requests in flight. It reconnects when it is lost.
 final class Lane: RPCConnectionDelegate {

@@ -2,8 +2,8 @@ import Causality
 import Coordinator
 import NIOCore
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// Requests for the records, over many connections to several nodes. Runs on one event loop only.
 ///

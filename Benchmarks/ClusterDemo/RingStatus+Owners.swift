@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 
 extension RingStatus {
     /// Returns the partitions that a member owns.

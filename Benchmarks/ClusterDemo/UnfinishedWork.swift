@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 
 /// What keeps the demo waiting.
 struct UnfinishedWork: Equatable {

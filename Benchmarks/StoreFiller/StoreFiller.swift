@@ -1,7 +1,7 @@
 import Causality
 import Glibc
 import Hashing
-import NodeCore
+import NodeControl
 import PosixDisk
 import Ring
 import StateMachines

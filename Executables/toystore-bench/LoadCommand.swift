@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClusterClient
 import ClusterLoadGenerator
+import ClusterMessages
 import Coordinator
 import FoundationEssentials
 import Logging
@@ -8,7 +9,6 @@ import NodeRuntime
 import ProcessOutput
 import StateMachines
 import Storage
-import WireFormat
 
 /// Measures puts and gets on a cluster.
 struct LoadCommand: AsyncParsableCommand {

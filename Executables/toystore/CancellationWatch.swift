@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 
 /// Tells from a member's own status that it is not going to leave, while a command waits to stop it.
 ///

@@ -1,8 +1,8 @@
 import ArgumentParser
 import ClusterClient
+import ClusterMessages
 import CommandSupport
 import FoundationEssentials
-import NodeCore
 import ProcessOutput
 import StateMachines
 

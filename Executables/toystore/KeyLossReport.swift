@@ -1,5 +1,5 @@
 import CommandSupport
-import NodeCore
+import NodeControl
 import StateMachines
 
 /// What the plain keys have lost.

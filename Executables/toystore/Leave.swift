@@ -1,7 +1,7 @@
 import ArgumentParser
 import ClusterClient
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import StateMachines
 
 /// Has members leave, or cancels that.

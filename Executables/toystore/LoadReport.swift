@@ -1,7 +1,7 @@
 import ArgumentParser
+import ClusterMessages
 import CommandSupport
 import FoundationEssentials
-import NodeCore
 import ProcessOutput
 import StateMachines
 

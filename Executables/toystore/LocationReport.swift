@@ -1,5 +1,6 @@
+import ClusterMessages
 import CommandSupport
-import NodeCore
+import NodeRequests
 import ProcessOutput
 
 /// Where a key is stored, formatted as a small tree.

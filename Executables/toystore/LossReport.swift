@@ -1,6 +1,6 @@
 import CommandSupport
 import GroupKinds
-import NodeCore
+import NodeControl
 import RedisCommands
 
 /// What the plain keys, the tables and the atomic databases have lost.

@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClusterMessages
 import CommandSupport
-import NodeCore
 
 /// Shows what changes to the membership would do, and applies them.
 struct Plan: Verb {

@@ -1,7 +1,7 @@
 import ArgumentParser
 import CommandSupport
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// Writes a key.
 struct Put: Verb {

@@ -1,5 +1,5 @@
 import CommandSupport
-import NodeCore
+import NodeControl
 import ProcessOutput
 
 /// The status of anti-entropy, for people.

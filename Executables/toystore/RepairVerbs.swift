@@ -1,7 +1,7 @@
 import ArgumentParser
 import ClusterClient
 import CommandSupport
-import NodeCore
+import NodeControl
 import ProcessOutput
 import StateMachines
 

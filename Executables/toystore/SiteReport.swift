@@ -1,5 +1,5 @@
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import ProcessOutput
 
 /// How far each site is behind, formatted as a table.

@@ -1,5 +1,5 @@
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import ProcessOutput
 import StateMachines
 

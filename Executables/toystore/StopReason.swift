@@ -1,5 +1,5 @@
+import ClusterMessages
 import CommandSupport
-import NodeCore
 
 /// Why a container's node is about to be stopped. The node cannot see that by itself, because a restart and a removal
 /// send it the same signal. In doubt it is a restart, which moves no data and can be undone.

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClusterClient
 import CommandSupport
-import NodeCore
 import ProcessOutput
 import StateMachines
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ClusterClient
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import StateMachines
 
 /// Waits until all members answer and have the partitions that they own, and the archive has all earlier writes.

@@ -1,5 +1,5 @@
 import Causality
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 import Testing
 

@@ -1,6 +1,6 @@
 import Causality
 import Hashing
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

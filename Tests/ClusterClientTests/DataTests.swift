@@ -4,7 +4,6 @@ import Coordinator
 import RPC
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct DataTests {
     private let actor = ActorID(node: NodeID(high: 1, low: 1), epoch: 1)

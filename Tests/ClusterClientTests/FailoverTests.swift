@@ -1,12 +1,13 @@
 import Causality
 import ClusterClient
+import ClusterMessages
 import Coordinator
 import MetricsTestKit
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct FailoverTests {
     private static let dot = Dot(actor: ActorID(node: memberID(0), epoch: 1), counter: 1)

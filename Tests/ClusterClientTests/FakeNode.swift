@@ -1,5 +1,6 @@
 import Causality
 import ClusterClient
+import ClusterMessages
 import Coordinator
 import KeyQueries
 import Logging
@@ -7,9 +8,9 @@ import NIOCore
 import NIOPosix
 import PortFixture
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 let quietLogger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
 let group = MultiThreadedEventLoopGroup.singleton

@@ -4,7 +4,6 @@ import Coordinator
 import KeyQueries
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct FeedTests {
     private static let unavailable = RequestFailure.unavailable(

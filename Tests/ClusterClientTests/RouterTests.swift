@@ -1,9 +1,9 @@
 import ClusterClient
+import ClusterMessages
 import Hashing
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct RouterTests {
     private let seed = Destination(Endpoint(host: "seed"))

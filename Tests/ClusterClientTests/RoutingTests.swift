@@ -5,7 +5,6 @@ import PortFixture
 import RPC
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct RoutingTests {
     private let written = KeyResponse.written(

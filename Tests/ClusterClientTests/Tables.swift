@@ -1,7 +1,6 @@
 import Hashing
 import Ring
 import StateMachines
-import WireFormat
 
 /// Returns the ring of members at these addresses. Member `n` has the ID `(n + 1, n + 1)`.
 func ring(

@@ -1,9 +1,10 @@
 import Causality
 import ClusterClient
+import ClusterMessages
 import Coordinator
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 /// Eight members, of which the even ones are in the east, and three replicas at each site.
 @Suite(.timeLimit(.minutes(1))) struct ZoneTests {

@@ -6,9 +6,9 @@ import Logging
 import NIOCore
 import NIOPosix
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// Responds to requests like a node, but stores nothing except how often each key was written.
 final class FakeNode: Sendable {

@@ -4,7 +4,6 @@ import Coordinator
 import RPC
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite("The requests of a load")
 struct RequestMakerTests {

@@ -1,10 +1,10 @@
 import ClusterLoadGenerator
+import ClusterMessages
 import PortFixture
 import RPC
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite(.timeLimit(.minutes(1))) struct RoutedLoadTests {
     private func plan(_ endpoints: [Endpoint], zones: [String]? = nil) -> LoadPlan {

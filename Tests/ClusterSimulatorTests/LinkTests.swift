@@ -1,10 +1,9 @@
 import Gossip
-import NodeCore
+import RPCFraming
 import Ring
 import StateMachines
 import Testing
 import VirtualTime
-import WireFormat
 
 @testable import ClusterSimulator
 

@@ -1,11 +1,10 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import FoundationEssentials
 import NIOHTTP1
-import NodeCore
 import RequestTracing
 import StateMachines
-import WireFormat
 
 @testable import HTTPServing
 @testable import NodeHTTPAPI

@@ -4,7 +4,6 @@ import Hashing
 import KeyQueries
 import Ring
 import StateMachines
-import WireFormat
 
 extension KeyQuery: Message {}
 extension MemberQuestion: Message {}

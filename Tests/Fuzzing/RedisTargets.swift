@@ -1,7 +1,8 @@
+import ClusterMessages
 import ConnectionAdmission
 import Coordinator
 import FoundationEssentials
-import NodeCore
+import NodeControl
 import RedisCommands
 import StateMachines
 

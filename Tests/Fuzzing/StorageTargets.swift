@@ -1,10 +1,9 @@
 import Causality
 import Hashing
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import VirtualDisk
-import WireFormat
 
 @testable import Backup
 @testable import Storage

@@ -1,8 +1,8 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import RedisCommands
 import StateMachines
-import WireFormat
 
 @testable import NodeHTTPAPI
 @testable import NodeRedisAPI

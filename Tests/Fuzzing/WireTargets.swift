@@ -1,12 +1,15 @@
 import Causality
 import Consensus
-import Coordinator
 import Gossip
 import RequestTracing
 import Ring
 import StateMachines
 
-@testable import WireFormat
+@testable import ClusterMessages
+@testable import Coordinator
+@testable import NodeControl
+@testable import RPCFraming
+@testable import ZlibDeflate
 
 extension FuzzTarget {
     /// Streams of frames, and the handshake.

@@ -1,17 +1,18 @@
 #if TLS
-import DynamoProtocol
 import AccessControl
 import ClusterClient
+import ClusterMessages
 import ClusterSecrets
+import DynamoProtocol
 import FoundationEssentials
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeRuntime
 import RPC
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import Toystore
 

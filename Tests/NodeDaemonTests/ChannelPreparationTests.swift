@@ -1,9 +1,9 @@
+import ClusterMessages
 import ConnectionAdmission
 import NIOCore
 import NodeRuntime
 import Synchronization
 import Testing
-import WireFormat
 
 /// The bytes that have passed the taps of each listener.
 private final class Tapped: Sendable {

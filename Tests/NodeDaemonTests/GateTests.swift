@@ -1,7 +1,6 @@
 import ClusterClient
 import FoundationEssentials
 import NIOCore
-import NodeCore
 import NodeGate
 import NodeRuntime
 import Synchronization

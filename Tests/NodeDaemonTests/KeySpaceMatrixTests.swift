@@ -1,13 +1,13 @@
 import AccessControl
+import ClusterMessages
 import Coordinator
 import FoundationEssentials
 import NIOCore
-import NodeCore
 import NodeGate
 import NodeRuntime
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import Toystore
 

@@ -5,13 +5,12 @@ import Coordinator
 import LoadControl
 import NIOCore
 import NIOPosix
-import NodeCore
 import NodeGate
 import NodeRuntime
 import RPC
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import Toystore
 

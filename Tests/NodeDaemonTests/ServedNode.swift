@@ -7,9 +7,9 @@ import NodeRedisAPI
 import NodeRuntime
 import NodeSettings
 import RPC
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeDaemon
 @testable import Toystore

@@ -5,16 +5,14 @@ import ClusterClient
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
 import NodeGate
 import RPC
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import Standby
 import StateMachines
 import TableItems
 import Testing
-import WireFormat
 
 @testable import Toystore
 

@@ -1,25 +1,25 @@
 import AccessControl
-import AsyncNodeService
 import Backup
 import Causality
 import ClusterArchive
 import ClusterClient
+import ClusterMessages
 import Coordinator
 import DynamoProtocol
 import GroupSnapshots
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeRuntime
 import RPC
+import RPCFraming
 import RedisCommands
 import Ring
 import RowGroups
 import Standby
 import StateMachines
 import TableItems
-import WireFormat
 
 @testable import Toystore
 

@@ -2,7 +2,6 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOPosix
-import NodeCore
 import ServiceLifecycle
 import StateMachines
 import Synchronization

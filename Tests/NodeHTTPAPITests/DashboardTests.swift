@@ -1,4 +1,4 @@
-import NodeDashboard
+import NodeHTTPAPI
 import StateMachines
 import Testing
 

@@ -1,6 +1,6 @@
 import NIOCore
 import NIOEmbedded
-import NodeCore
+import NodeControl
 import NodeGate
 import StateMachines
 import Testing

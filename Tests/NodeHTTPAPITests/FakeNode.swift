@@ -1,8 +1,10 @@
 import Causality
+import ClusterMessages
 import Coordinator
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeHTTPAPI
+import NodeRequests
 import Ring
 import StateMachines
 import Synchronization

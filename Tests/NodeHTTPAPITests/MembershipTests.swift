@@ -1,5 +1,5 @@
+import ClusterMessages
 import FoundationEssentials
-import NodeCore
 import Testing
 
 @testable import NodeHTTPAPI

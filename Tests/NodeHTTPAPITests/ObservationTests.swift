@@ -1,7 +1,7 @@
 import ConnectionAdmission
 import NIOCore
 import NIOEmbedded
-import NodeCore
+import NodeControl
 import StateMachines
 import Testing
 

@@ -1,7 +1,7 @@
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeHTTPAPI
 import RequestTracing
 import StateMachines

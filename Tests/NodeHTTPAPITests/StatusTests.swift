@@ -1,6 +1,6 @@
+import ClusterMessages
 import FoundationEssentials
 import NIOHTTP1
-import NodeCore
 import StateMachines
 import Testing
 

@@ -1,5 +1,5 @@
 import Coordinator
-import NodeCore
+import NodeControl
 import StateMachines
 import Testing
 

@@ -1,9 +1,8 @@
 import MetricsTestKit
-import NodeCore
+import NodeControl
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeMetrics
 

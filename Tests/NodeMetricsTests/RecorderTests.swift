@@ -1,9 +1,10 @@
 import Causality
+import ClusterMessages
 import Coordinator
-import NodeCore
+import NodeControl
+import NodeRequests
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeMetrics
 

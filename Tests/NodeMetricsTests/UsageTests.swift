@@ -1,7 +1,6 @@
+import ClusterMessages
 import MetricsTestKit
-import NodeCore
 import Testing
-import WireFormat
 
 @testable import NodeMetrics
 

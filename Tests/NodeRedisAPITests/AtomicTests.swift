@@ -3,7 +3,6 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOEmbedded
-import NodeCore
 import RedisCommands
 import Testing
 

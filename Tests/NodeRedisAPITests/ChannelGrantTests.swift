@@ -1,6 +1,6 @@
 import AccessControl
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import Synchronization
 import Testing

@@ -1,7 +1,7 @@
+import ClusterMessages
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
 import NodeGate
 import StateMachines
 import Testing

@@ -1,8 +1,8 @@
 import Causality
+import ClusterMessages
 import ConnectionAdmission
 import Coordinator
 import NIOCore
-import NodeCore
 import NodeGate
 import RedisCommands
 import StateMachines

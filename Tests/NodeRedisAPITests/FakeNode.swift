@@ -1,8 +1,9 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import RedisScripts
 import StateMachines

@@ -1,7 +1,7 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import NIOCore
-import NodeCore
 import RedisCommands
 import Testing
 

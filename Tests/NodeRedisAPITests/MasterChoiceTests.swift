@@ -1,4 +1,5 @@
-import NodeCore
+import ClusterMessages
+import NodeControl
 import StateMachines
 import Testing
 

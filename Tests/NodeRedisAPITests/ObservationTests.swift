@@ -3,7 +3,7 @@ import Coordinator
 import InMemoryTracing
 import NIOCore
 import NIOEmbedded
-import NodeCore
+import NodeControl
 import RequestTracing
 import Synchronization
 import Testing

@@ -2,7 +2,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOEmbedded
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
 import RequestTracing

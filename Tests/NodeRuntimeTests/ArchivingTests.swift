@@ -1,10 +1,10 @@
 import ArchivePlaces
+import ClusterMessages
 import Coordinator
 import Foundation
 import GroupSnapshots
 import IdealComponents
 import NIOCore
-import NodeCore
 import NodeGate
 import RedisCommands
 import RowGroups

@@ -3,7 +3,6 @@ import Coordinator
 import Hashing
 import KeyQueries
 import NIOCore
-import NodeCore
 import NodeGate
 import RedisCommands
 import RowGroups

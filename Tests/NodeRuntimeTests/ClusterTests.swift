@@ -1,8 +1,8 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import Foundation
 import Logging
-import NodeCore
 import NodeRuntime
 import StateMachines
 import Testing

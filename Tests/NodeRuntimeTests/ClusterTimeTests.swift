@@ -1,5 +1,4 @@
 import Causality
-import NodeCore
 import Ring
 import StateMachines
 import Testing

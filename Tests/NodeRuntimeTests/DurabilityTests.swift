@@ -4,11 +4,11 @@ import Foundation
 import Logging
 import NIOPosix
 import RPC
+import RPCFraming
 import StateMachines
 import Storage
 import Testing
 import VirtualDisk
-import WireFormat
 
 @testable import NodeRuntime
 

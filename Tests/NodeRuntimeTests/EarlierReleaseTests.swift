@@ -1,5 +1,4 @@
 import Foundation
-import NodeCore
 import NodeRuntime
 import Testing
 

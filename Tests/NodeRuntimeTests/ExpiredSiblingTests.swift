@@ -3,9 +3,9 @@ import Coordinator
 import Logging
 import NIOPosix
 import RPC
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

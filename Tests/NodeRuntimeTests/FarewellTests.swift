@@ -5,10 +5,10 @@ import NIOPosix
 import NodeGate
 import NodeRuntime
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @Suite("A node that is stopped under load", .serialized, .timeLimit(.minutes(1)))
 struct FarewellTests {

@@ -2,13 +2,13 @@ import Foundation
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import PortFixture
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -1,11 +1,10 @@
 import Logging
-import NodeCore
+import NodeControl
 import Ring
 import StateMachines
 import Storage
 import Testing
 import VirtualDisk
-import WireFormat
 
 @testable import NodeRuntime
 

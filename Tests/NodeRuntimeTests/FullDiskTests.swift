@@ -1,6 +1,6 @@
 import Causality
 import Coordinator
-import NodeCore
+import NodeControl
 import StateMachines
 import Storage
 import Testing

@@ -1,6 +1,5 @@
 import Gossip
 import NIOCore
-import NodeCore
 import RPC
 import StateMachines
 import Storage

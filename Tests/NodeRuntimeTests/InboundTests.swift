@@ -3,14 +3,13 @@ import Coordinator
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
 import NodeGate
 import RPC
+import RPCFraming
 import RedisCommands
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -1,7 +1,6 @@
 import Coordinator
 import NIOCore
 import NIOPosix
-import NodeCore
 import StateMachines
 import Testing
 

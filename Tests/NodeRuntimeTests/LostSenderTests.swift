@@ -1,10 +1,10 @@
 import NIOCore
 import NIOPosix
 import RPC
+import RPCFraming
 import RedisCommands
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 @testable import RowGroups

@@ -1,6 +1,5 @@
 import Coordinator
 import Foundation
-import NodeCore
 import Testing
 
 @testable import NodeRuntime

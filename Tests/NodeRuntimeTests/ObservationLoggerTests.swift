@@ -1,11 +1,11 @@
 import Gossip
 import Logging
-import NodeCore
+import NodeControl
+import RPCFraming
 import Ring
 import StateMachines
 import Storage
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 @testable import RPC

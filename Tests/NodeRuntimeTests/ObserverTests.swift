@@ -1,4 +1,3 @@
-import NodeCore
 import RPC
 import Testing
 

@@ -2,13 +2,12 @@ import Foundation
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

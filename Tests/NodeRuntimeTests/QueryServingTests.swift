@@ -3,14 +3,13 @@ import Foundation
 import KeyQueries
 import NIOCore
 import NIOPosix
-import NodeCore
 import NodeGate
 import NodeMetrics
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

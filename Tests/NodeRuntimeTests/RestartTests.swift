@@ -2,7 +2,6 @@ import Coordinator
 import Foundation
 import NIOCore
 import NIOPosix
-import NodeCore
 import NodeRuntime
 import PosixDisk
 import Ring

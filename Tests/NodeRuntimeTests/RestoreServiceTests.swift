@@ -1,8 +1,8 @@
 import Backup
 import Causality
 import Coordinator
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import StateMachines
 import Storage
 import Synchronization

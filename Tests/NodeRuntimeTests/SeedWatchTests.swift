@@ -1,13 +1,13 @@
 import Foundation
 import Logging
 import NIOPosix
-import NodeCore
+import NodeControl
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -1,5 +1,4 @@
-import NodeCore
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import Testing
 

@@ -1,12 +1,10 @@
 import Causality
 import Coordinator
 import InMemoryTracing
-import NodeCore
 import StateMachines
 import Storage
 import Testing
 import Tracing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -2,13 +2,13 @@ import Coordinator
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -1,6 +1,6 @@
+import ClusterMessages
 import NIOCore
 import NIOEmbedded
-import NodeCore
 import NodeGate
 import NodeMetrics
 import RedisCommands

@@ -1,9 +1,8 @@
-import AsyncNodeService
 import Coordinator
 import Foundation
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeGate
 import NodeRuntime
 import StateMachines
 import Testing

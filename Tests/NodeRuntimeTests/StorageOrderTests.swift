@@ -2,8 +2,8 @@ import Causality
 import Dispatch
 import Logging
 import NIOPosix
-import NodeCore
-import ReplicaHandoff
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

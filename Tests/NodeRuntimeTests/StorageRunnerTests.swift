@@ -2,8 +2,9 @@ import Causality
 import Coordinator
 import Foundation
 import Logging
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

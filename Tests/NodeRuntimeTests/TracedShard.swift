@@ -2,14 +2,13 @@ import Causality
 import Coordinator
 import Hashing
 import InMemoryTracing
-import NodeCore
+import NodeRequests
 import RequestTracing
 import Ring
 import StateMachines
 import Storage
 import Testing
 import Tracing
-import WireFormat
 
 @testable import NodeRuntime
 

@@ -1,7 +1,7 @@
 import Dispatch
 import Foundation
 import Gossip
-import NodeCore
+import NodeControl
 import StateMachines
 import Storage
 import Synchronization

@@ -1,12 +1,12 @@
 import Logging
 import NIOPosix
-import NodeCore
+import NodeControl
 import RPC
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 

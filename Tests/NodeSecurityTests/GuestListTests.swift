@@ -3,7 +3,7 @@ import ClusterSecrets
 import Logging
 import NIOCore
 import NIOEmbedded
-import NodeCore
+import NodeControl
 import NodeGate
 import Testing
 

@@ -1,6 +1,6 @@
 import Coordinator
 import Logging
-import NodeCore
+import NodeControl
 import NodeRuntime
 import NodeSettings
 import ProcessOutput

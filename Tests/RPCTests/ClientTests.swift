@@ -2,9 +2,9 @@ import Glibc
 import NIOCore
 import NIOPosix
 import PortFixture
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import RPC
 

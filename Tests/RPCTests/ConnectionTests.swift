@@ -1,8 +1,8 @@
 import NIOCore
 import NIOEmbedded
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import RPC
 

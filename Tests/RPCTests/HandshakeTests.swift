@@ -1,10 +1,10 @@
 import ConnectionAdmission
 import NIOCore
 import NIOEmbedded
+import RPCFraming
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import RPC
 

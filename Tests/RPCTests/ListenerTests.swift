@@ -2,10 +2,10 @@ import ConnectionAdmission
 import Glibc
 import NIOCore
 import NIOPosix
+import RPCFraming
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import RPC
 

@@ -1,9 +1,9 @@
 import ConnectionAdmission
 import NIOCore
 import NIOPosix
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 @testable import RPC
 

@@ -1,9 +1,9 @@
 import NIOCore
 import NIOPosix
 import PortFixture
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import RPC
 

@@ -1,10 +1,10 @@
 import Glibc
 import NIOCore
 import NIOPosix
+import RPCFraming
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import RPC
 

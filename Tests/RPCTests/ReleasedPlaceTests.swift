@@ -4,7 +4,6 @@ import NIOEmbedded
 import NIOPosix
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import RPC
 

@@ -1,7 +1,7 @@
+import Coordinator
 import InMemoryTracing
 import Testing
 import Tracing
-import WireFormat
 
 @testable import RequestTracing
 

@@ -1,8 +1,8 @@
 import Causality
-package import NodeCore
+import NodeControl
 import Ring
 import StateMachines
-package import Storage
+import Storage
 
 /// The store of a single node in an empty directory, for tests.
 package struct StoreFixture {

@@ -1,6 +1,6 @@
 import Causality
-import ClusterAdministration
 import ClusterClient
+import ClusterMessages
 import Coordinator
 import Foundation
 import StateMachines

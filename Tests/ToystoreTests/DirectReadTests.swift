@@ -2,8 +2,8 @@ import Coordinator
 import Dispatch
 import NIOCore
 import NIOPosix
-import NodeCore
 import NodeGate
+import NodeRequests
 import NodeRuntime
 import Testing
 

@@ -4,9 +4,9 @@ import Dispatch
 import NIOCore
 import NIOPosix
 import RPC
+import RPCFraming
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import NodeRuntime
 @testable import Toystore

@@ -1,5 +1,4 @@
 import MetricsTestKit
-import NodeCore
 import NodeRuntime
 import Testing
 import Toystore

@@ -1,10 +1,10 @@
+import Coordinator
 import Logging
 import RequestTracing
 import StateMachines
 import Synchronization
 import Testing
 import Tracing
-import WireFormat
 
 @testable import TraceExport
 

@@ -2,7 +2,7 @@ import CSystemZlib
 import StateMachines
 import Testing
 
-@testable import WireFormat
+@testable import ZlibDeflate
 
 @Suite struct DeflateTests {
     @Test func `the checksum is that of zlib, at every length and alignment`() throws {

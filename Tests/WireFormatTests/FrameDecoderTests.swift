@@ -1,6 +1,6 @@
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct FrameDecoderTests {
     static let golden = bytes("0000000d 10 01 0102030405060708 616263")

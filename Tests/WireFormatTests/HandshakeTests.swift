@@ -1,6 +1,6 @@
+import RPCFraming
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct HandshakeTests {
     static let id = NodeID(high: 0x0011_2233_4455_6677, low: 0x8899_aabb_ccdd_eeff)

@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// Returns the bytes of hexadecimal digits; spaces are ignored.
 func bytes(_ hexadecimal: String) -> ByteBuffer {

@@ -3,7 +3,6 @@ import Coordinator
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct TraceCarrierTests {
     @Test func `the question for unseen writes is an empty field between the generation and the trace`() throws {

@@ -1,7 +1,8 @@
+import NodeControl
+import NodeRequests
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct VitalsTests {
     @Test func `vitals and sick notes have their bytes`() throws {

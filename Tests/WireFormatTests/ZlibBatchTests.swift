@@ -1,6 +1,6 @@
 import StateMachines
 import Testing
-import WireFormat
+import ZlibDeflate
 
 @Suite struct ZlibBatchTests {
     static let entries = [

@@ -1,8 +1,6 @@
 import Coordinator
-import NodeCore
 import StateMachines
 import Testing
-import WireFormat
 
 @testable import CommandSupport
 @testable import toystore

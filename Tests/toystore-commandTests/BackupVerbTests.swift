@@ -6,7 +6,7 @@ import FoundationEssentials
 import NodeSecurity
 import PosixDisk
 import RPC
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

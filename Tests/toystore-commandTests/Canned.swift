@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 
 @testable import CommandSupport
 @testable import toystore

@@ -1,5 +1,7 @@
+import ClusterMessages
 import FoundationEssentials
-import NodeCore
+import NodeControl
+import NodeRequests
 import ProcessOutput
 import Testing
 

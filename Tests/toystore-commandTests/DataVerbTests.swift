@@ -4,7 +4,6 @@ import FoundationEssentials
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import CommandSupport
 @testable import toystore

@@ -1,6 +1,5 @@
 import ClusterArchive
 import Standby
-import StandbyFollowing
 import Testing
 
 @testable import DataBackups

@@ -1,6 +1,5 @@
 import Coordinator
 import Testing
-import WireFormat
 
 @testable import CommandSupport
 @testable import toystore

@@ -1,9 +1,8 @@
+import ClusterMessages
 import FoundationEssentials
-import NodeCore
 import StateMachines
 import Synchronization
 import Testing
-import WireFormat
 
 @testable import CommandSupport
 @testable import toystore

@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 import Testing
 
 @testable import CommandSupport

@@ -1,17 +1,17 @@
 import Backup
 import Causality
+import ClusterMessages
 import Coordinator
 import FoundationEssentials
 import KeyQueries
 import NIOCore
 import NIOPosix
-import NodeCore
 import ProcessOutput
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
-import WireFormat
 
 @testable import CommandSupport
 @testable import toystore

@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 import ProcessOutput
 import Testing
 

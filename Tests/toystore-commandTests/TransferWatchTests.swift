@@ -1,5 +1,5 @@
+import ClusterMessages
 import NIOCore
-import NodeCore
 import ProcessOutput
 import Synchronization
 import Testing

@@ -1,7 +1,6 @@
 import Coordinator
 import FoundationEssentials
 import Glibc
-import NodeCore
 import ProcessOutput
 import StateMachines
 import Testing

@@ -30,7 +30,7 @@ unit_tests() {
 # ready to run have had a thread. Those of Teardown whose names begin with Run only simulate processes, except the
 # conductor's.
 outside='^((RPC|ClusterClient|NodeHTTPAPI|NodeRuntime|ClusterLoadGenerator|Toystore|HTTPServing|NodeDaemon|Examples'
-outside+='|HTTPPosting|GossipNetwork|AsyncCoordinator|AsyncNodeService|ArchivePlaces|ConnectionAdmission|PosixDisk|ProcessOutput'
+outside+='|HTTPPosting|GossipNetwork|AsyncCoordinator|NodeGate|ArchivePlaces|ConnectionAdmission|PosixDisk|ProcessOutput'
 outside+='|toystore[A-Za-z_]*)Tests\.|RedisScriptsTests\.ScriptMemoryTests|TeardownTests\.(?!Run(?!Conductor)))'
 # The pure layers and the simulators have no real deadlines, so their tests can wait for a processor for any time.
 pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')ClusterSimulator|ModelChecker)Tests\."

@@ -1,5 +1,5 @@
+import ClusterMessages
 import CommandSupport
-import NodeCore
 
 extension ArchiveSummary {
     /// The lines of `toystore status`.

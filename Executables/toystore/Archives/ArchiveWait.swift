@@ -1,8 +1,8 @@
 import ClusterArchive
 import ClusterClient
+import ClusterMessages
 import CommandSupport
 import DataBackups
-import NodeCore
 import Ring
 import Standby
 

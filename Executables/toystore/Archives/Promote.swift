@@ -4,7 +4,7 @@ import ClusterArchive
 import CommandSupport
 import DataBackups
 import Ring
-import StandbyFollowing
+import Standby
 
 /// Ends a cluster's time as a standby.
 struct Promote: Verb, Sendable {

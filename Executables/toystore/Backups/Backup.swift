@@ -1,8 +1,8 @@
 import ArgumentParser
 import Backup
+import ClusterMessages
 import CommandSupport
 import DataBackups
-import NodeCore
 import PosixDisk
 import ProcessOutput
 import Ring

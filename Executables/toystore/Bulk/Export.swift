@@ -4,7 +4,8 @@ import CommandSupport
 import Coordinator
 import DataExports
 import FoundationEssentials
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
 import StateMachines
 

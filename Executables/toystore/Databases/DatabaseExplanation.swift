@@ -1,7 +1,7 @@
 import Backup
 import ClusterClient
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import RedisCommands
 import StateMachines
 

@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClusterMessages
 import CommandSupport
-import NodeCore
 import ProcessOutput
 import RedisCommands
 

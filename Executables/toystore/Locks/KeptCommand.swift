@@ -1,5 +1,6 @@
 import CCommandKeeper
 import CommandSupport
+import CoreFoundation
 import Dispatch
 import Glibc
 import StateMachines

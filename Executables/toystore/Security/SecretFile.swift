@@ -1,4 +1,5 @@
 import ClusterSecrets
+import CoreFoundation
 import Glibc
 
 /// Writes a secret file so that no node ever reads a part of it, and no other user any of it.

@@ -1,5 +1,5 @@
 import ClusterArchive
-import NodeCore
+import ClusterMessages
 import PlantedBugs
 import Ring
 import StateMachines

@@ -1,5 +1,5 @@
 import ClusterArchive
-import NodeCore
+import ClusterMessages
 import StateMachines
 
 /// Judges whether a standby could be promoted with recent data. Times are milliseconds since 1970.

@@ -1,7 +1,7 @@
 import Coordinator
 import KeyQueries
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// A node's response to a request, unless it is a failure.
 struct Answer: Sendable {

@@ -1,6 +1,6 @@
 import Coordinator
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// What differs between the attempts of one request.
 struct AttemptTerms: Sendable {

@@ -1,9 +1,9 @@
 import ClusterSecrets
 import Coordinator
-public import CoreMetrics
-public import RPC
+import CoreMetrics
+import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// The limits, timeouts and retries of a ``ToystoreClient``.
 public struct ClientConfiguration: Sendable {

@@ -1,7 +1,7 @@
-public import Coordinator
-public import RPC
-public import StateMachines
-import WireFormat
+import Coordinator
+import RPC
+import RPCFraming
+import StateMachines
 
 /// Why a request failed.
 public enum ClientFailure: Error, Equatable, Sendable {

@@ -1,7 +1,6 @@
 import ClusterSecrets
 import NIOCore
 import RPC
-import WireFormat
 
 /// Whom a client trusts over TLS. Files are read once, when the value is created, and each way to create one throws
 /// `invalid` if its content cannot be used, or if the package was built without the trait `TLS`.

@@ -1,4 +1,4 @@
-@_exported public import ClusterAdministration
+@_exported public import ClusterMessages
 
 @_exported public import struct Causality.CausalContext
 @_exported public import struct Causality.ContextToken

@@ -1,4 +1,4 @@
-public import Coordinator
+import Coordinator
 import StateMachines
 
 /// The keys of a store in the order of their tokens. It requests one page at a time, when that is needed.

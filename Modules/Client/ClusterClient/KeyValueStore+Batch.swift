@@ -1,4 +1,4 @@
-public import Coordinator
+import Coordinator
 import StateMachines
 
 extension KeyValueStore {

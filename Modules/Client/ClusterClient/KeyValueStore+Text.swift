@@ -1,5 +1,5 @@
-public import Causality
-public import Coordinator
+import Causality
+import Coordinator
 import StateMachines
 
 extension KeyValueStore {

@@ -1,5 +1,5 @@
 import Causality
-public import Coordinator
+import Coordinator
 import StateMachines
 
 extension KeyValueStore {

@@ -1,11 +1,11 @@
-public import Causality
-public import Coordinator
+import Causality
+import Coordinator
 import StateMachines
 
 #if canImport(FoundationEssentials)
-public import FoundationEssentials
+import FoundationEssentials
 #else
-public import Foundation
+import Foundation
 #endif
 
 extension KeyValueStore {

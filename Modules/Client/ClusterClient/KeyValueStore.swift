@@ -1,6 +1,6 @@
-public import Causality
-public import Coordinator
-public import KeyQueries
+import Causality
+import Coordinator
+import KeyQueries
 import StateMachines
 
 /// A key-value store: a cluster behind a ``ToystoreClient``, or a node in the same process. Code that takes

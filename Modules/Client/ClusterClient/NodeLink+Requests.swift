@@ -1,6 +1,6 @@
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 extension NodeLink {
     /// Sends a request to this node, and returns the response. Fails as `unreachable` if there is no connection within

@@ -1,8 +1,8 @@
 import NIOCore
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// The single connection to a node: opened on first use, shared by all requests, and reopened after it was lost.
 package final class NodeLink: Sendable {

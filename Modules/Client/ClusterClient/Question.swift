@@ -1,5 +1,6 @@
+import Coordinator
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// A request, and the rules for sending it.
 struct Question: Sendable {

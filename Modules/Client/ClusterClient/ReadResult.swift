@@ -1,5 +1,5 @@
-public import Causality
-package import Coordinator
+import Causality
+import Coordinator
 import StateMachines
 
 /// The result of a read.

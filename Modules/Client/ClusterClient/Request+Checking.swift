@@ -1,6 +1,6 @@
 import Causality
-package import Coordinator
-package import KeyQueries
+import Coordinator
+import KeyQueries
 import StateMachines
 
 extension GetRequest {

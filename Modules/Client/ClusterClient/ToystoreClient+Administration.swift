@@ -1,6 +1,5 @@
-public import ClusterAdministration
-public import StateMachines
-import WireFormat
+import ClusterMessages
+import StateMachines
 
 #if canImport(FoundationEssentials)
 import FoundationEssentials

@@ -2,7 +2,6 @@ import Coordinator
 import RPC
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// Carries out what ``Router`` and ``Attempts`` decide.
 extension ToystoreClient {

@@ -1,6 +1,5 @@
 import RPC
 import StateMachines
-import WireFormat
 
 extension ToystoreClient {
     /// Sends an encoded `BackupRequest`, and returns the encoded response. Every such request may be repeated.

@@ -1,5 +1,6 @@
-public import StateMachines
-import WireFormat
+import ClusterMessages
+import RPCFraming
+import StateMachines
 
 /// Queries whose answers are the node's JSON, unchanged.
 extension ToystoreClient {

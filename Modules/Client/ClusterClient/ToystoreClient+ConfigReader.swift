@@ -1,8 +1,8 @@
 #if ConfigReader
-public import Configuration
-public import Logging
-public import NIOCore
-public import NIOPosix
+import Configuration
+import Logging
+import NIOCore
+import NIOPosix
 import StateMachines
 
 extension ToystoreClient {

@@ -1,7 +1,8 @@
 import Causality
-public import Coordinator
+import ClusterMessages
+import Coordinator
+import RPCFraming
 import StateMachines
-import WireFormat
 
 extension ToystoreClient: KeyValueStore {
     /// Performs a read. If its node fails or is slow, the read is sent to another one.

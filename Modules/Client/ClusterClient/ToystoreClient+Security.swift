@@ -1,6 +1,6 @@
 import AccessControl
+import RPCFraming
 import StateMachines
-import WireFormat
 
 extension ToystoreClient {
     /// Sends an administrator's command about tokens or TLS. The standard time limit lets a node wait twice for

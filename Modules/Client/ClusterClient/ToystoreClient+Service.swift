@@ -1,9 +1,10 @@
+import ClusterMessages
 import Logging
+import RPCFraming
 import Ring
-public import ServiceLifecycle
+import ServiceLifecycle
 import StateMachines
 import Synchronization
-import WireFormat
 
 extension ToystoreClient: Service {
     /// The time limit of a probe, with the connection that it may need.

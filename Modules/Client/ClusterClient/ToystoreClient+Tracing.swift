@@ -2,7 +2,6 @@ import Coordinator
 import RPC
 import RequestTracing
 import Tracing
-import WireFormat
 
 extension ToystoreClient {
     /// Sends a request within a span, if the current task has a service context and the program has a tracer.

@@ -1,11 +1,11 @@
 import Coordinator
-public import Logging
-public import NIOCore
-public import NIOPosix
+import Logging
+import NIOCore
+import NIOPosix
 import RPC
-public import StateMachines
+import RPCFraming
+import StateMachines
 import Synchronization
-import WireFormat
 
 /// A client of a Toystore cluster: reads, writes and status queries, over one connection to each node.
 ///

@@ -1,7 +1,6 @@
 import Causality
 import Coordinator
 import StateMachines
-import WireFormat
 
 // The fields that the messages of this module share. Its page has their layout.
 

@@ -1,6 +1,5 @@
 import Coordinator
 import StateMachines
-import WireFormat
 
 /// A message that a Redis client has published. No node stores it.
 package struct ChannelMessage: Equatable, Sendable {

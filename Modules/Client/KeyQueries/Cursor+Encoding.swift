@@ -1,7 +1,6 @@
 import Causality
 import Coordinator
 import StateMachines
-import WireFormat
 
 extension LogPosition {
     func encode(into buffer: inout ByteBuffer) {

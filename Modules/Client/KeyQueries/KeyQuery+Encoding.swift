@@ -1,7 +1,6 @@
 import Coordinator
 import Ring
 import StateMachines
-import WireFormat
 
 extension KeyQuery {
     private enum Tag: UInt8 {

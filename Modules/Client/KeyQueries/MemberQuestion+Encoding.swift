@@ -2,7 +2,6 @@ import Causality
 import Coordinator
 import Ring
 import StateMachines
-import WireFormat
 
 private enum Tag: UInt8 {
     case scan = 1

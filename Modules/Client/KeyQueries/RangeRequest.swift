@@ -1,5 +1,5 @@
 import Causality
-public import Coordinator
+import Coordinator
 import StateMachines
 
 /// A request for one page of keys in the order of their bytes.

@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// What one node asks the Redis ports of all members. Each answers with a ``RedisAnswer``.
 package enum RedisQuestion: Equatable, Sendable {

@@ -1,5 +1,5 @@
+import Coordinator
 import Tracing
-public import WireFormat
 
 /// Lets a tracer read and write the fields of a `TraceCarrier`.
 struct CarrierFields: Injector, Extractor {
@@ -14,7 +14,7 @@ struct CarrierFields: Injector, Extractor {
 
 extension TraceCarrier {
     /// Creates the carrier of an HTTP request's fields, or returns `nil` if its `traceparent` is not valid.
-    public init?(traceParent: String, traceState: String?) {
+    package init?(traceParent: String, traceState: String?) {
         guard let parent = TraceParent(traceParent) else { return nil }
         self.init()
         self[TraceParent.fieldName] = parent.description
@@ -35,7 +35,7 @@ extension TraceCarrier {
     }
 
     /// The W3C trace context, or `nil` if the carrier does not have a valid one.
-    public var traceParent: TraceParent? {
+    package var traceParent: TraceParent? {
         self[TraceParent.fieldName].flatMap { TraceParent($0) }
     }
 }

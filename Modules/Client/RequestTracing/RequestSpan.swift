@@ -1,14 +1,13 @@
 import Causality
 import Coordinator
-public import StateMachines
-public import Tracing
-public import WireFormat
+import StateMachines
+import Tracing
 
 /// A span that a tracer records, with the attributes and outcomes that Toystore uses. It must be ended exactly once.
-public struct RequestSpan: Sendable {
+package struct RequestSpan: Sendable {
     /// The attributes of spans: those of OpenTelemetry's semantic conventions, and a few of our own. There is none for
     /// keys or values.
-    public enum Attribute: String, Sendable {
+    package enum Attribute: String, Sendable {
         /// Always `toystore`.
         case system = "db.system.name"
         /// The name of the cluster.
@@ -41,7 +40,7 @@ public struct RequestSpan: Sendable {
     private let tracer: any Tracer
 
     /// Starts a span, or returns `nil` if the tracer does not record it.
-    public init?(_ name: String, kind: SpanKind, in context: ServiceContext, of tracer: any Tracer) {
+    package init?(_ name: String, kind: SpanKind, in context: ServiceContext, of tracer: any Tracer) {
         let span = tracer.startSpan(name, context: context, ofKind: kind)
         guard span.isRecording else {
             span.end()
@@ -52,22 +51,22 @@ public struct RequestSpan: Sendable {
     }
 
     /// The context of the span's children in this process.
-    public var context: ServiceContext { span.context }
+    package var context: ServiceContext { span.context }
 
     /// The context of the span's children in another process.
-    public var carrier: TraceCarrier {
+    package var carrier: TraceCarrier {
         var carrier = TraceCarrier()
         tracer.inject(context, into: &carrier, using: CarrierFields())
         return carrier
     }
 
     /// Sets an attribute.
-    public func set(_ attribute: Attribute, to value: some SpanAttributeConvertible) {
+    package func set(_ attribute: Attribute, to value: some SpanAttributeConvertible) {
         span.attributes[attribute.rawValue] = value
     }
 
     /// Sets the attributes of a database operation. The name of the cluster is empty if it is not known.
-    public func describe(operation: String, inCluster cluster: String) {
+    package func describe(operation: String, inCluster cluster: String) {
         set(.system, to: "toystore")
         set(.operation, to: operation)
         if !cluster.isEmpty {
@@ -76,7 +75,7 @@ public struct RequestSpan: Sendable {
     }
 
     /// Sets the address of the node that was called.
-    public func describe(server: Endpoint) {
+    package func describe(server: Endpoint) {
         set(.serverAddress, to: server.host)
         set(.serverPort, to: server.port)
     }
@@ -89,7 +88,7 @@ public struct RequestSpan: Sendable {
     }
 
     /// Ends the span.
-    public func end(_ outcome: SpanOutcome) {
+    package func end(_ outcome: SpanOutcome) {
         set(.outcome, to: outcome.name)
         if !outcome.missing.isEmpty {
             set(.missing, to: outcome.missing.joined(separator: ","))

@@ -1,21 +1,21 @@
 import Causality
-public import Coordinator
+import Coordinator
 import StateMachines
 
 /// How the work of a span has ended. It never contains the text of an error, so it cannot reveal a key or a value.
-public struct SpanOutcome: Hashable, Sendable {
+package struct SpanOutcome: Hashable, Sendable {
     /// A word from a small set, such as `written` or `timeout`.
-    public let name: String
+    package let name: String
     /// Whether the span's status is an error.
-    public let isError: Bool
+    package let isError: Bool
     /// The names of the members whose answers a failed request lacked.
-    public private(set) var missing: [String] = []
+    package private(set) var missing: [String] = []
 
     /// Returns an outcome that is not an error.
-    public static func success(_ name: String) -> SpanOutcome { SpanOutcome(name: name, isError: false) }
+    package static func success(_ name: String) -> SpanOutcome { SpanOutcome(name: name, isError: false) }
 
     /// Returns an outcome that is an error.
-    public static func error(_ name: String) -> SpanOutcome { SpanOutcome(name: name, isError: true) }
+    package static func error(_ name: String) -> SpanOutcome { SpanOutcome(name: name, isError: true) }
 }
 
 extension SpanOutcome {
@@ -31,7 +31,7 @@ extension SpanOutcome {
     }
 
     /// Creates the outcome of a request that has failed.
-    public init(_ failure: RequestFailure) {
+    package init(_ failure: RequestFailure) {
         self =
             switch failure {
             case .unavailable: .error("unavailable")

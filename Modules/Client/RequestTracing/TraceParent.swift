@@ -1,16 +1,16 @@
 /// The field `traceparent` of W3C Trace Context (section 3.2): a trace, a span in it, and whether it is recorded.
-public struct TraceParent: Hashable, Sendable {
+package struct TraceParent: Hashable, Sendable {
     /// The name of the field.
-    public static let fieldName = "traceparent"
+    package static let fieldName = "traceparent"
     /// The name of the field in which tracers pass on their own data, beside this one.
-    public static let stateFieldName = "tracestate"
+    package static let stateFieldName = "tracestate"
 
     /// The ID of the trace: 32 hexadecimal digits in lower case, not all of them 0.
-    public let traceID: String
+    package let traceID: String
     /// The ID of the span: 16 hexadecimal digits in lower case, not all of them 0.
-    public let spanID: String
+    package let spanID: String
     /// Whether the sender records the trace.
-    public let isSampled: Bool
+    package let isSampled: Bool
     /// Whether the trace's creator has promised that its ID is random, which samplers rely on (Trace Context Level 2).
     private let isRandom: Bool
 
@@ -18,7 +18,7 @@ public struct TraceParent: Hashable, Sendable {
     package var flags: UInt8 { (isSampled ? 1 : 0) | (isRandom ? 2 : 0) }
 
     /// Creates the IDs of a new, sampled span: in the trace of `parent`, or in a new trace.
-    public init(childOf parent: TraceParent?, using generator: inout some RandomNumberGenerator) {
+    package init(childOf parent: TraceParent?, using generator: inout some RandomNumberGenerator) {
         func digits() -> String {
             let text = String(UInt64.random(in: 1 ... .max, using: &generator), radix: 16)
             return String(repeating: "0", count: 16 - text.utf8.count) + text
@@ -33,7 +33,7 @@ public struct TraceParent: Hashable, Sendable {
 extension TraceParent: LosslessStringConvertible {
     /// Parses `version-trace-span-flags`, or returns `nil` if the text is not valid. Of a version after 00, the parts
     /// that 00 has are read, as the standard demands.
-    public init?(_ text: String) {
+    package init?(_ text: String) {
         let parts = text.utf8.split(separator: UInt8(ascii: "-"), maxSplits: 4, omittingEmptySubsequences: false)
         guard parts.prefix(4).map(\.count) == [2, 32, 16, 2],
             parts.prefix(4).joined().allSatisfy("0123456789abcdef".utf8.contains)
@@ -50,5 +50,5 @@ extension TraceParent: LosslessStringConvertible {
     }
 
     /// The value of the field, in version 00.
-    public var description: String { "00-\(traceID)-\(spanID)-0\(flags)" }
+    package var description: String { "00-\(traceID)-\(spanID)-0\(flags)" }
 }

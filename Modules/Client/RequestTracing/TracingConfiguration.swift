@@ -1,4 +1,4 @@
-public import Tracing
+import Tracing
 
 /// Which requests a node traces, and with which tracer.
 public struct TracingConfiguration: Sendable {

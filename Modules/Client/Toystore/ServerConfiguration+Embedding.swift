@@ -1,5 +1,5 @@
-public import NodeRuntime
-public import StateMachines
+import NodeRuntime
+import StateMachines
 
 extension ServerConfiguration {
     /// Creates the configuration of a node that keeps its data in a directory, which is created if it does not exist. A

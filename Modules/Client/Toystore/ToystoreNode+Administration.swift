@@ -1,5 +1,5 @@
-public import ClusterClient
-import NodeCore
+import ClusterClient
+import ClusterMessages
 import NodeGate
 import StateMachines
 

@@ -1,7 +1,7 @@
 import Causality
-public import ClusterClient
+import ClusterClient
 import Coordinator
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeRuntime
 import StateMachines

@@ -1,7 +1,7 @@
-public import ClusterClient
+import ClusterClient
 import Coordinator
-public import KeyQueries
-import NodeCore
+import KeyQueries
+import NodeControl
 import NodeGate
 import NodeRuntime
 

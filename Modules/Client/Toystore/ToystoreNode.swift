@@ -1,10 +1,10 @@
-import AsyncNodeService
-public import ClusterClient
-public import Logging
-import NodeCore
+import ClusterClient
+import ClusterMessages
+import Logging
+import NodeControl
 import NodeGate
-public import NodeRuntime
-public import ServiceLifecycle
+import NodeRuntime
+import ServiceLifecycle
 import Synchronization
 
 /// A node of a cluster inside your own program. It stores and replicates data, and takes requests of this

@@ -1,9 +1,8 @@
 import ClusterClient
 import Coordinator
-import NodeCore
+import NodeRequests
 import RPC
 import StateMachines
-import WireFormat
 
 extension ClientFailure {
     /// The exit status of a command that failed this way.

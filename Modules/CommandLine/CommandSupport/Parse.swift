@@ -1,6 +1,6 @@
 import ArgumentParser
+import ClusterMessages
 import Coordinator
-import NodeCore
 import StateMachines
 
 /// Parses the values of options.

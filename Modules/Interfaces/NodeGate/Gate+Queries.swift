@@ -1,7 +1,5 @@
-import AsyncNodeService
 import Coordinator
 import KeyQueries
-import NodeCore
 
 /// A node's ordered listings, feeds and channels.
 package protocol QueryService: Sendable {

@@ -1,8 +1,8 @@
-import AsyncNodeService
+import ClusterMessages
 import Coordinator
 import DynamoProtocol
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeMetrics
 import StateMachines
 import Synchronization

@@ -1,6 +1,7 @@
+import ClusterMessages
 import Coordinator
 import NIOCore
-import NodeCore
+import NodeControl
 
 /// The node behind a ``Gate`` as a `NodeService`, for the program that runs it. An interface that is created from this
 /// service uses its gate (``Gate/of(_:)``).

@@ -1,7 +1,8 @@
 import AccessControl
+import ClusterMessages
 import Coordinator
 import NIOCore
-import NodeCore
+import NodeControl
 
 /// A method of `NodeService` with its arguments, and the operation that the ``Gate`` sees for it. Only this file pairs
 /// the two, so an interface cannot describe one operation and perform another.

@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 
 /// The caller of an operation, its interface, and its connection.
 /// The operations of an HTTP batch share one context; each step of a Redis command has its own.

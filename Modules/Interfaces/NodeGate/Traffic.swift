@@ -1,6 +1,6 @@
 import LoadControl
 import NIOCore
-import NodeCore
+import NodeControl
 import StateMachines
 import Synchronization
 

@@ -1,5 +1,5 @@
 import NIOCore
-import NodeCore
+import NodeControl
 
 /// Takes over the new connections of a node with a secret: TLS, and the limits before a login.
 package protocol Reception: Sendable {

@@ -2,7 +2,7 @@ import Causality
 import Coordinator
 import LoadControl
 import NIOCore
-import NodeCore
+import NodeControl
 import StateMachines
 import Synchronization
 

@@ -2,7 +2,6 @@ import ConnectionAdmission
 import Coordinator
 import HTTPServing
 import NIOHTTP1
-import NodeCore
 import NodeGate
 import StateMachines
 import Synchronization

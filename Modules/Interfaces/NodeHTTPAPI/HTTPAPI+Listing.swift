@@ -2,7 +2,6 @@ import ConnectionAdmission
 import Coordinator
 import HTTPServing
 import KeyQueries
-import NodeCore
 import NodeGate
 
 extension HTTPAPI {

@@ -1,8 +1,8 @@
+import ClusterMessages
 import Coordinator
 import FoundationEssentials
 import HTTPServing
 import NIOHTTP1
-import NodeCore
 import NodeGate
 import StateMachines
 

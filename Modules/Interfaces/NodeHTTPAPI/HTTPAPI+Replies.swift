@@ -4,7 +4,7 @@ import ConnectionAdmission
 import Coordinator
 import HTTPServing
 import NIOHTTP1
-import NodeCore
+import NodeControl
 import NodeGate
 import StateMachines
 

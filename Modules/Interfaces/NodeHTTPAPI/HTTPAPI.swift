@@ -1,8 +1,8 @@
 import ConnectionAdmission
 import Coordinator
 import HTTPServing
-public import NIOCore
-import NodeCore
+import NIOCore
+import NodeControl
 import NodeGate
 import RequestTracing
 import StateMachines
@@ -10,7 +10,7 @@ import StateMachines
 /// The HTTP interface of a node: the routes, statuses, headers and JSON that other programs rely on.
 ///
 /// It has no state but the service and its limits. Any number of servers can be created from it; they share the limits.
-public struct HTTPAPI: Sendable {
+package struct HTTPAPI: Sendable {
     let gate: Gate
     let configuration: HTTPAPIConfiguration
     let access: HTTPAccess
@@ -57,7 +57,7 @@ public struct HTTPAPI: Sendable {
     ///   - port: The port; with 0 the system chooses one.
     ///   - group: The event loops that serve the connections. It must outlive the server.
     ///   - onListening: Called once with the bound port, before the first request is accepted.
-    public func application(
+    package func application(
         host: String, port: Int, on group: any EventLoopGroup,
         onListening: @escaping @Sendable (Int) async -> Void = { _ in }
     ) -> HTTPApplication {

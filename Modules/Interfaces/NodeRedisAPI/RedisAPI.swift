@@ -1,8 +1,8 @@
 import ConnectionAdmission
 import Coordinator
 import KeyQueries
-public import NIOCore
-import NodeCore
+import NIOCore
+import NodeControl
 import NodeGate
 import RedisCommands
 import RequestTracing
@@ -10,7 +10,7 @@ import StateMachines
 import Synchronization
 
 /// The Redis interface of a node: what its connections share.
-public final class RedisAPI: Sendable {
+package final class RedisAPI: Sendable {
     let gate: Gate
     let configuration: RedisAPIConfiguration
     let connections: ConnectionBudget
@@ -114,7 +114,7 @@ public final class RedisAPI: Sendable {
     ///   - port: The port; with 0 the system chooses one.
     ///   - group: The event loops that serve the connections. With those of the node, a request stays on one thread.
     ///   - onListening: Called once with the bound port.
-    public func application(
+    package func application(
         host: String, port: Int, on group: any EventLoopGroup,
         onListening: @escaping @Sendable (Int) -> Void = { _ in }
     ) -> RedisApplication {

@@ -1,31 +1,31 @@
 import ConnectionAdmission
 import RedisCommands
 import RedisScripts
-public import StateMachines
+import StateMachines
 
 /// Limits and timeouts of the Redis interface. The defaults suit a node of any size.
-public struct RedisAPIConfiguration: Sendable {
+package struct RedisAPIConfiguration: Sendable {
     /// How long a connection may be idle. It is long, because the pools of Redis clients expect connections to stay.
-    public var idleTimeout: Duration = .seconds(3600)
+    package var idleTimeout: Duration = .seconds(3600)
     /// How long a client may take to send one command.
-    public var commandTimeout: Duration = .seconds(60)
+    package var commandTimeout: Duration = .seconds(60)
     /// How long a client may go without reading its replies before the connection is closed.
-    public var stallTimeout: Duration = .seconds(10)
+    package var stallTimeout: Duration = .seconds(10)
     /// The same while unread replies fill more than half of the budget of all connections.
-    public var pressedStallTimeout: Duration = .seconds(2)
+    package var pressedStallTimeout: Duration = .seconds(2)
     /// How long commands in progress may take to finish when the server stops.
-    public var stopGrace: Duration = .seconds(5)
+    package var stopGrace: Duration = .seconds(5)
     /// The number of arguments of a command, including its name.
-    public var argumentLimit = 65_536
+    package var argumentLimit = 65_536
     /// The bytes of a command or a transaction, and of the commands that a client sends ahead while it does not
     /// read. It is raised if the node's largest value needs more.
-    public var commandByteLimit = 32 << 20
+    package var commandByteLimit = 32 << 20
     /// The bytes of the commands of all connections together, not counting the first 64 KiB of each. A connection whose
     /// commands grow beyond it gets an error, and is closed. Subscriptions may take another quarter of this.
-    public var inputByteLimit = 256 << 20
+    package var inputByteLimit = 256 << 20
     /// The address that clients of Redis Cluster are told to use, behind a port mapping or a proxy. Without it, they
     /// get the address of their connection, and those of the other members.
-    public var advertised: Endpoint?
+    package var advertised: Endpoint?
     /// The name or the address at which other nodes reach this one.
     package var host: String?
     /// Whether this is the atomic port, whose databases are groups.
@@ -73,5 +73,5 @@ public struct RedisAPIConfiguration: Sendable {
     package var prepareChannel: ChannelPreparation = { _, _ in }
 
     /// Creates the default configuration.
-    public init() {}
+    package init() {}
 }

@@ -1,16 +1,16 @@
-public import ConnectionAdmission
-public import ServiceLifecycle
+import ConnectionAdmission
+import ServiceLifecycle
 
 /// A server for a ``RedisAPI``. It runs until it is stopped.
 ///
 /// In a `ServiceGroup`, a graceful shutdown closes the port and idle connections at once, lets commands in progress
 /// finish, and closes the remaining connections after ``RedisAPIConfiguration/stopGrace``. Cancelling the task closes
 /// everything at once.
-public struct RedisApplication: Service {
+package struct RedisApplication: Service {
     let service: ListenerService
 
     /// Listens and serves until it is stopped. Call it once for each server.
-    public func run() async throws(ListenFailure) {
+    package func run() async throws(ListenFailure) {
         try await service.run(until: gracefulShutdown)
     }
 }

@@ -2,7 +2,7 @@ import AccessControl
 import ClusterSecrets
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import Synchronization
 

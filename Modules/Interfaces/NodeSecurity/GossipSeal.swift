@@ -1,6 +1,5 @@
 import ClusterSecrets
 import NIOCore
-import NodeCore
 
 /// Seals and opens the datagrams of a node. Gossip is in plaintext for as long as its cluster serves that, because some
 /// members may have no secret. Sealed datagrams are always accepted.

@@ -1,7 +1,7 @@
 import AccessControl
 import ClusterSecrets
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import Synchronization
 

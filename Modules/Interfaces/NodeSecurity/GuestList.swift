@@ -2,7 +2,7 @@ import AccessControl
 import ClusterSecrets
 import ConnectionAdmission
 import NIOCore
-import NodeCore
+import NodeControl
 import StateMachines
 import Synchronization
 

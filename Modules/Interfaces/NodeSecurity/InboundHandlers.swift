@@ -1,6 +1,6 @@
 import ClusterSecrets
 import NIOCore
-import NodeCore
+import NodeControl
 
 /// Tells TLS from plaintext by the first byte of a connection, sets up TLS, and removes itself.
 final class TLSDetector: ChannelInboundHandler, RemovableChannelHandler {

@@ -5,7 +5,6 @@ import Logging
 import NIOCore
 import RPC
 import StateMachines
-import WireFormat
 
 /// Drives a node's `LedgerSync` on one event loop. Each exchange has a connection of its own: they are rare, and the
 /// handshake proves the secrets that both ends have now.

@@ -3,13 +3,13 @@ import ClusterSecrets
 import Dispatch
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import RPC
+import RPCFraming
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// The security of a node with a secret, as the node's driver uses it: at its ports, its gate, its gossip and its
 /// connections to members.

@@ -1,8 +1,8 @@
 import ClusterSecrets
 import NIOCore
-import NodeCore
+import NodeControl
 import RPC
-import WireFormat
+import RPCFraming
 
 /// TLS on the connections that a node opens. While its cluster serves plaintext, a member that has no secret yet is
 /// reached without TLS. One with another secret never is.

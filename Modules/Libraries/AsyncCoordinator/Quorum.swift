@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 import Coordinator
 import StateMachines
 import Synchronization

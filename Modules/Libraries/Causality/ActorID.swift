@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The issuer of dots: a node in one of its epochs.
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 // The encoding of a context: the number of actors as a varint, then for each actor, in order,
 //

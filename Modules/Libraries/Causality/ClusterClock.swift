@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// The common wall-clock time of the members of a cluster, some of whose clocks may be wrong: the median of all clocks.
 ///

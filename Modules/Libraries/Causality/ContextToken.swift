@@ -1,5 +1,5 @@
 import Hashing
-public import StateMachines
+import StateMachines
 
 /// A context in the form in which clients pass it from a read to a write: opaque, and valid for one key.
 ///

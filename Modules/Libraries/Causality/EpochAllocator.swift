@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// An allocator for a node's epochs, which issues none of them twice for the same data directory.
 ///
@@ -9,22 +9,22 @@ public import StateMachines
 ///
 /// Epochs start at 1, so that 0 can stand for none. They have 64 bits, so it does not matter that parts of
 /// blocks are skipped.
-public struct EpochAllocator: Sendable {
+package struct EpochAllocator: Sendable {
     /// The number of epochs in a block. The next bound has to be durable by the time that the second half of a
     /// block is used up.
-    public let blockSize: UInt64
+    package let blockSize: UInt64
     /// The first epoch of this run: earlier runs have used only lower ones. After an unclean stop it is the `floor`
     /// of ``KeyEpoch``.
-    public let firstOfThisRun: UInt64
+    package let firstOfThisRun: UInt64
     /// The durable end of the current block. Only epochs below it are issued.
-    public private(set) var bound: UInt64
+    package private(set) var bound: UInt64
 
     private var next: UInt64
     private var isReserving = false
 
     /// Creates an allocator that continues from the last durable bound, which is 1 in a new data directory. It issues
     /// nothing before its first reservation is durable.
-    public init(resumingAt bound: UInt64 = 1, blockSize: UInt64 = 1 << 20) {
+    package init(resumingAt bound: UInt64 = 1, blockSize: UInt64 = 1 << 20) {
         precondition(blockSize > 0, "the block size must not be 0")
         self.blockSize = blockSize
         firstOfThisRun = max(1, bound)
@@ -33,10 +33,10 @@ public struct EpochAllocator: Sendable {
     }
 
     /// The number of epochs that can be issued now.
-    public var available: UInt64 { bound - next }
+    package var available: UInt64 { bound - next }
 
     /// Returns an unused epoch, or `nil` if none is reserved. In that case the store answers `busy`.
-    public mutating func allocate() -> UInt64? {
+    package mutating func allocate() -> UInt64? {
         guard next < bound else { return nil }
         defer { next += 1 }
         return next
@@ -44,7 +44,7 @@ public struct EpochAllocator: Sendable {
 
     /// Returns an unused epoch that does not occur in `incoming`, since a forged context may contain epochs that have
     /// not been issued yet. O(m log m) at worst in the size of `incoming`.
-    public mutating func allocate(of node: NodeID, unknownTo incoming: CausalContext) -> UInt64? {
+    package mutating func allocate(of node: NodeID, unknownTo incoming: CausalContext) -> UInt64? {
         while let epoch = allocate() {
             if incoming.highestCounter(of: ActorID(node: node, epoch: epoch)) == 0 {
                 return epoch
@@ -55,7 +55,7 @@ public struct EpochAllocator: Sendable {
 
     /// Returns the bound to persist now, or `nil` if less than half of the block is used or a reservation
     /// is in progress.
-    public mutating func reservation() -> UInt64? {
+    package mutating func reservation() -> UInt64? {
         guard !isReserving, available <= blockSize / 2 else { return nil }
         let (end, overflow) = bound.addingReportingOverflow(blockSize)
         guard !overflow else { return nil }
@@ -64,14 +64,14 @@ public struct EpochAllocator: Sendable {
     }
 
     /// Reports that the bound of a ``reservation()`` is durable. Epochs below it may now be issued.
-    public mutating func reserved(upTo bound: UInt64) {
+    package mutating func reserved(upTo bound: UInt64) {
         self.bound = max(self.bound, bound)
         isReserving = false
     }
 
     /// Reports that the bound of a ``reservation()`` may not be durable. The next reservation returns the same bound,
     /// which is harmless if it is.
-    public mutating func reservationFailed() {
+    package mutating func reservationFailed() {
         isReserving = false
     }
 }

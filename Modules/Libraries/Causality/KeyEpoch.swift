@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// The epoch that a node's record of a key has after something is stored in it: the previous one or a fresh one.
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 // The encoding of an object: first the known writes, then the stored values.
 //

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// One write of a key that no known write has replaced.
 public struct Sibling: Equatable, Sendable {

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 import Synchronization
 
 /// A limit on the open connections of clients, over all listeners of a process.
@@ -9,7 +9,7 @@ import Synchronization
 /// Thread-safe. It takes a lock when a connection opens or ends, never for a request.
 public final class ConnectionBudget: Sendable {
     /// The result of admitting a connection.
-    public enum Admission: Sendable {
+    package enum Admission: Sendable {
         /// The connection is admitted without restriction.
         case admitted(ConnectionPlace)
         /// All others are busy: the connection gets one short response and must then be closed.
@@ -23,7 +23,7 @@ public final class ConnectionBudget: Sendable {
     /// The number of further connections that are admitted for one short response.
     public let reserve: Int
     /// The response bytes that clients have not read.
-    public let unreadAnswers: UnreadAnswers
+    package let unreadAnswers: UnreadAnswers
 
     fileprivate struct State: Sendable {
         var places: [ObjectIdentifier: ConnectionPlace] = [:]
@@ -46,7 +46,7 @@ public final class ConnectionBudget: Sendable {
 
     /// Admits a connection, which counts as idle from `now` on. `close` must close it; it is called on any thread, at
     /// most once, and only while the connection is idle.
-    public func admit(at now: Instant, close: @escaping @Sendable () -> Void) -> Admission {
+    package func admit(at now: Instant, close: @escaping @Sendable () -> Void) -> Admission {
         let place = ConnectionPlace(idleSince: now, close: close)
         let (admission, displaced) = state.withLock { state -> (Admission, ConnectionPlace?) in
             var displaced: ConnectionPlace?
@@ -63,7 +63,7 @@ public final class ConnectionBudget: Sendable {
     }
 
     /// Releases the place of a connection that has ended. A second call does nothing.
-    public func leave(_ place: ConnectionPlace) {
+    package func leave(_ place: ConnectionPlace) {
         state.withLock { _ = $0.places.removeValue(forKey: ObjectIdentifier(place)) }
     }
 }

@@ -1,9 +1,9 @@
-public import StateMachines
+import StateMachines
 import Synchronization
 
 /// One connection's place in a ``ConnectionBudget``. The connection reports when it becomes busy
 /// and when it becomes idle.
-public final class ConnectionPlace: Sendable {
+package final class ConnectionPlace: Sendable {
     /// When the connection became idle, in nanoseconds, or one of the special values below.
     private let state: Atomic<Int64>
     let close: @Sendable () -> Void
@@ -18,19 +18,19 @@ public final class ConnectionPlace: Sendable {
 
     /// Marks the connection as busy. Returns `false` if it has just lost its place: it is being closed, and
     /// must not begin anything.
-    public func becomeBusy() -> Bool {
+    package func becomeBusy() -> Bool {
         guard state.exchange(Self.busy, ordering: .relaxed) == Self.displaced else { return true }
         state.store(Self.displaced, ordering: .relaxed)
         return false
     }
 
     /// Marks a busy connection as idle from `now` on.
-    public func becomeIdle(at now: Instant) {
+    package func becomeIdle(at now: Instant) {
         _ = state.compareExchange(expected: Self.busy, desired: now.nanoseconds, ordering: .relaxed)
     }
 
     /// Whether the place was given to another connection.
-    public var isDisplaced: Bool { state.load(ordering: .relaxed) == Self.displaced }
+    package var isDisplaced: Bool { state.load(ordering: .relaxed) == Self.displaced }
 
     /// When the connection became idle; `nil` if it is busy or displaced.
     var idleSince: Int64? {

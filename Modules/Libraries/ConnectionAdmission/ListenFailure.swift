@@ -1,6 +1,6 @@
 import CPlatformCalls
 import NIOCore
-public import StateMachines
+import StateMachines
 
 /// Why a node cannot listen. The description says what happened, and what to do.
 public struct ListenFailure: Error, Hashable, Sendable {

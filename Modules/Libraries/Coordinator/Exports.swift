@@ -3,7 +3,6 @@
 @_exported public import enum Causality.Expiry
 @_exported public import struct Causality.Object
 @_exported public import enum Causality.Precondition
-@_exported public import struct Causality.ReapGeneration
 @_exported public import struct Causality.Sibling
 @_exported public import enum Causality.WriteContext
 @_exported public import struct Ring.RingEpoch

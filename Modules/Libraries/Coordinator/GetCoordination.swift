@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 
 /// A get: asks the holders, or as many as it needs, replies after R answers with the merged copies, and repairs every
 /// stale replica that it saw.

@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 
 /// The next actions of a get, in the order in which they have to be performed.
 public struct GetStep: Equatable, Sendable {

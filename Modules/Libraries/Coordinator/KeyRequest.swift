@@ -134,7 +134,7 @@ package enum WriteRequest: Equatable, Sendable {
 }
 
 /// Limits for the requests of clients. Repair and handoff of existing data are exempt.
-public enum RequestLimits {
+package enum RequestLimits {
     /// The maximum length of a key in bytes; the minimum is 1.
-    public static let keyBytes = 4096
+    package static let keyBytes = 4096
 }

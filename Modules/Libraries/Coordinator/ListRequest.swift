@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A request for one page of keys.
 ///
@@ -67,4 +67,4 @@ public struct KeyPage: Hashable, Sendable {
 }
 
 /// The response to a ``ListRequest``: exactly one, by its deadline.
-public typealias ListResponse = Result<KeyPage, RequestFailure>
+package typealias ListResponse = Result<KeyPage, RequestFailure>

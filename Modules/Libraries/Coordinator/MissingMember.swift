@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A member that a request needed but that did not answer, with its identity and its name.
 public struct MissingMember: Hashable, Sendable {

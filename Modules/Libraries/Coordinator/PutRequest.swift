@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 import StateMachines
 
 /// A write of one key; a delete is the write of a tombstone.

@@ -1,14 +1,14 @@
-public import StateMachines
+import StateMachines
 
 /// A reading of a node's monotonic clock. Only the node itself can compare it with other readings.
-public struct NodeTime: Hashable, Sendable {
+package struct NodeTime: Hashable, Sendable {
     /// The start of the node's process, a random number: its clock means nothing to the next process.
-    public var bootID: UInt64
+    package var bootID: UInt64
     /// The reading.
-    public var instant: Instant
+    package var instant: Instant
 
     /// Creates the reading of a clock.
-    public init(bootID: UInt64, instant: Instant) {
+    package init(bootID: UInt64, instant: Instant) {
         self.bootID = bootID
         self.instant = instant
     }
@@ -20,21 +20,21 @@ public struct NodeTime: Hashable, Sendable {
 /// most, without synchronized clocks. The sender received that time later than it was read, so it knows when the
 /// coordinator can no longer apply the write. Until then it does not report an unknown outcome to the client. Therefore
 /// a coordinator that stops for a while, and then processes old writes, cannot replace newer values with them.
-public struct WriteLease: Hashable, Sendable {
+package struct WriteLease: Hashable, Sendable {
     /// A time that the coordinator has reported.
-    public var start: NodeTime
+    package var start: NodeTime
     /// Nanoseconds since ``start``.
-    public var duration: Int64
+    package var duration: Int64
 
     /// Creates a lease.
-    public init(start: NodeTime, duration: Int64) {
+    package init(start: NodeTime, duration: Int64) {
         self.start = start
         self.duration = duration
     }
 
     /// Returns the end of the lease on the clock of the coordinator, whose boot ID this is. Returns `nil` if the lease
     /// was given by an earlier process.
-    public func end(bootID: UInt64) -> Instant? {
+    package func end(bootID: UInt64) -> Instant? {
         start.bootID == bootID ? start.instant.advanced(byNanoseconds: max(duration, 0)) : nil
     }
 }

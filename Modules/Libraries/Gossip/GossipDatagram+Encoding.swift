@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 extension GossipDatagram {
     /// The version of the layout, the first byte of every datagram.

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A datagram between two members: a failure detector message with piggybacked updates.
 public struct GossipDatagram: Hashable, Sendable {

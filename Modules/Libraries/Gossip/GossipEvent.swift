@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The identity of a push-pull that a peer requested, so that the driver knows which call to reply to.
 public struct PushPullID: Hashable, Sendable {

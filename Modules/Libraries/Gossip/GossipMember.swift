@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The record of a member: what it last published about itself (address and metadata, under an incarnation), and its
 /// status as the group sees it.

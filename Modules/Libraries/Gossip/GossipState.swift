@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The records of all members that a member knows. In a push-pull, two members exchange these over the reliable
 /// channel, and both merge.

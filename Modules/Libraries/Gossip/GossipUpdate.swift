@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A record of a member as it is disseminated: with the member that reported it if it is suspect or unreachable.
 public struct GossipUpdate: Hashable, Sendable {

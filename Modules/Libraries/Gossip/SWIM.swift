@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// A member of a group: SWIM with Lifeguard's extensions, as a pure state machine that finds the other members and
 /// detects their failures.

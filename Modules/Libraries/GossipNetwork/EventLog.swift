@@ -1,4 +1,4 @@
-internal import Gossip
+import Gossip
 import StateMachines
 import Synchronization
 

@@ -1,6 +1,6 @@
 import ConnectionAdmission
-internal import Gossip
-internal import NIOCore
+import Gossip
+import NIOCore
 import StateMachines
 
 /// Passes the traffic and the timers of a ``GossipNode`` to its state machine, and carries out the effects. It is only

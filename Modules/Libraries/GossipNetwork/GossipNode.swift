@@ -1,8 +1,8 @@
-public import Gossip
-internal import NIOCore
+import Gossip
+import NIOCore
 import NIOPosix
 import RPC
-public import StateMachines
+import StateMachines
 
 /// A member of a group that finds the other members and detects their failures: `SWIM` on real sockets.
 ///

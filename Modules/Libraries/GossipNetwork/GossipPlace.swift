@@ -1,5 +1,5 @@
-internal import Gossip
-internal import NIOCore
+import Gossip
+import NIOCore
 import RPC
 import StateMachines
 

@@ -1,6 +1,6 @@
 import CPlatformCalls
-package import Gossip
-package import NIOCore
+import Gossip
+import NIOCore
 import NIOPosix
 import RPC
 import StateMachines

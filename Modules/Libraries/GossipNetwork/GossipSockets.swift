@@ -1,6 +1,6 @@
 import ConnectionAdmission
-internal import Gossip
-internal import NIOCore
+import Gossip
+import NIOCore
 import RPC
 import StateMachines
 

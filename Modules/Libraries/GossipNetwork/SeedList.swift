@@ -1,4 +1,4 @@
-internal import Gossip
+import Gossip
 import StateMachines
 
 /// The seeds of a member, and what each has said when it was last asked.

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The checksum of records and batches: the first 64 bits of a seeded Murmur3 hash.
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// MD5 (RFC 1321): the hash with which Dynamo maps keys to positions on the ring (section 4.3 of the paper).
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// MurmurHash3, the 128-bit variant for x64 (Austin Appleby, public domain; SMHasher's `MurmurHash3_x64_128`).
 ///

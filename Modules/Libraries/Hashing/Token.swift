@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A key's position in the 64-bit token space: the first 64 bits of its hash.
 @frozen

@@ -1,5 +1,5 @@
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 
 /// A `LocalStore` for tasks. It waits for the disk on threads of its own, so that a slow disk stalls no other task.
 /// One thread writes and eight read, until the store is released.

@@ -1,4 +1,4 @@
-public import Storage
+import Storage
 
 extension LocalStore {
     /// Opens the store in a folder, and creates both if they do not exist. Only one store can use a folder at a time.

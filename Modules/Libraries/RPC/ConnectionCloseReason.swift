@@ -1,5 +1,5 @@
-public import RPCFraming
-public import StateMachines
+import RPCFraming
+import StateMachines
 
 /// Why a connection ended, or was never opened.
 public enum ConnectionCloseReason: Error, Equatable, Sendable {

@@ -1,4 +1,4 @@
-package import RPCFraming
+import RPCFraming
 
 extension FrameKind {
     /// A call of DynamoDB's interface: the operation after its length, and the JSON. The reply has the status of HTTP

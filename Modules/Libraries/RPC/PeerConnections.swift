@@ -1,6 +1,6 @@
-public import NIOCore
-public import RPCFraming
-public import StateMachines
+import NIOCore
+import RPCFraming
+import StateMachines
 
 /// The connections of one event loop to the other nodes: one for each node, opened on first use and kept open.
 ///

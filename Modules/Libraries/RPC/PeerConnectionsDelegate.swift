@@ -1,5 +1,5 @@
-public import RPCFraming
-public import StateMachines
+import RPCFraming
+import StateMachines
 
 /// Receives the events of one event loop's connections to other nodes. Called on that loop only, and never from within
 /// a call to ``PeerConnections``.

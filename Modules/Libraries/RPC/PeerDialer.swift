@@ -1,5 +1,5 @@
-public import NIOCore
-public import RPCFraming
+import NIOCore
+import RPCFraming
 
 /// The settings with which a process connects to nodes. A node or a client creates one dialer when it starts, and uses
 /// it for all its connections.

@@ -1,5 +1,5 @@
 import NIOCore
-public import RPCFraming
+import RPCFraming
 
 /// How a listener treats incoming connections: this node's introduction, which initiators it admits, and
 /// who handles their frames.

@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 import RPCFraming
-public import StateMachines
+import StateMachines
 
 /// The answer of an ``RPCServer`` that has no reply for a call, usually because its handler has thrown an error.
 public struct RPCRefusal: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,7 +1,7 @@
 import ConnectionAdmission
-public import NIOCore
-public import RPCFraming
-public import StateMachines
+import NIOCore
+import RPCFraming
+import StateMachines
 import Synchronization
 
 /// A connection for `async` callers: many concurrent calls, each with its deadline.

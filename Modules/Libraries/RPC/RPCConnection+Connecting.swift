@@ -1,8 +1,8 @@
 import ConnectionAdmission
-public import NIOCore
+import NIOCore
 import NIOPosix
 import RPCFraming
-public import StateMachines
+import StateMachines
 
 extension RPCConnection {
     /// Starts to open a connection, and returns it at once. Must be called on `eventLoop`.

@@ -1,6 +1,6 @@
 import ConnectionAdmission
-public import NIOCore
-public import RPCFraming
+import NIOCore
+import RPCFraming
 import StateMachines
 
 /// A framed connection, bound to one event loop and used only on it.

@@ -1,5 +1,5 @@
-public import RPCFraming
-public import StateMachines
+import RPCFraming
+import StateMachines
 
 /// Receives the events of a connection, on its event loop.
 ///

@@ -1,6 +1,6 @@
-public import ConnectionAdmission
-public import NIOCore
-public import StateMachines
+import ConnectionAdmission
+import NIOCore
+import StateMachines
 
 /// A TCP listener. It creates an ``RPCConnection`` for each incoming connection, spread over
 /// the event loops of a group.

@@ -1,4 +1,4 @@
-public import Logging
+import Logging
 
 extension RPCObservation {
     /// Logs the observation. Nodes and clients have the same lines.

@@ -1,5 +1,5 @@
-public import RPCFraming
-public import StateMachines
+import RPCFraming
+import StateMachines
 
 /// What listeners and connections report, for logs and metrics. There is none for a single frame.
 public enum RPCObservation: Equatable, Sendable {

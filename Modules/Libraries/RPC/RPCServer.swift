@@ -1,9 +1,9 @@
 import CPlatformCalls
-public import ConnectionAdmission
+import ConnectionAdmission
 import NIOCore
 import NIOPosix
 import RPCFraming
-public import StateMachines
+import StateMachines
 
 /// Answers calls over TCP with a function. ``RPCClientConnection/connect(to:)`` makes its client.
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A message on a connection: a header, and a payload that is a slice of the receive buffer.
 ///
@@ -46,7 +46,7 @@ extension ByteBuffer {
     ///
     /// A payload is shorter than 4 GiB, the capacity of a buffer; the limit of a connection is far lower.
     @inlinable
-    public mutating func writeFrameHeader(_ header: FrameHeader, payloadByteCount: Int) {
+    package mutating func writeFrameHeader(_ header: FrameHeader, payloadByteCount: Int) {
         writeFields(byteLimit: FrameHeader.overhead) { writer in
             writer.writeInteger(UInt32(FrameHeader.byteCount + payloadByteCount))
             writer.writeInteger(header.kind.rawValue)
@@ -61,7 +61,7 @@ extension ByteBuffer {
     /// `body` may only append.
     @inlinable
     @discardableResult
-    public mutating func writeFrame(_ header: FrameHeader, _ body: (inout ByteBuffer) -> Void) -> Int {
+    package mutating func writeFrame(_ header: FrameHeader, _ body: (inout ByteBuffer) -> Void) -> Int {
         let start = writerIndex
         writeFrameHeader(header, payloadByteCount: 0)
         body(&self)

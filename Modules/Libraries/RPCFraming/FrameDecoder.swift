@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// Splits a stream of bytes into frames.
 ///
@@ -7,9 +7,9 @@ public import StateMachines
 /// the frame claims. Each byte is copied at most once (and moved when that buffer doubles).
 ///
 /// A failure is final, because the decoder cannot find the next frame: from then on ``next()`` throws the same error.
-public struct FrameDecoder: Sendable {
+@usableFromInline package struct FrameDecoder: Sendable {
     /// The largest valid length of header and payload together, without the length field.
-    public var lengthLimit: Int
+    @usableFromInline package var lengthLimit: Int
 
     /// Received bytes that are not decoded yet, at most those of one read.
     @usableFromInline var input = ByteBuffer()
@@ -20,13 +20,13 @@ public struct FrameDecoder: Sendable {
     @usableFromInline var skippedByteCount: Int = 0
 
     /// Creates a decoder for the beginning of a stream.
-    public init(lengthLimit: Int = FrameHeader.defaultLengthLimit) {
+    package init(lengthLimit: Int = FrameHeader.defaultLengthLimit) {
         precondition(lengthLimit >= FrameHeader.byteCount, "a limit of \(lengthLimit) bytes has no room for the header")
         self.lengthLimit = lengthLimit
     }
 
     /// The number of buffered bytes of a frame that has not completely arrived.
-    public var pendingByteCount: Int { input.readableBytes + partial.readableBytes }
+    package var pendingByteCount: Int { input.readableBytes + partial.readableBytes }
 
     /// The header and the length of the frame that has not completely arrived, after ``next()`` has returned `nil`.
     package var incomplete: (header: FrameHeader, length: Int)? {
@@ -47,7 +47,7 @@ public struct FrameDecoder: Sendable {
 
     /// Adds received bytes. Call ``next()`` until it returns `nil` before you add more.
     @inlinable
-    public mutating func append(_ bytes: consuming ByteBuffer) {
+    package mutating func append(_ bytes: consuming ByteBuffer) {
         if skippedByteCount > 0 {
             let count: Int = min(skippedByteCount, bytes.readableBytes)
             bytes.moveReaderIndex(forwardBy: count)
@@ -66,7 +66,7 @@ public struct FrameDecoder: Sendable {
     /// The length is checked as soon as it has arrived, kind and flags with the complete header, before memory is
     /// allocated for the rest.
     @inlinable
-    public mutating func next() throws(DecodingFailure) -> Frame? {
+    package mutating func next() throws(DecodingFailure) -> Frame? {
         if partial.readableBytes == 0, failure == nil,
             let (length, kind, flags, requestID) = input.peekFrameHeader()
         {

@@ -4,21 +4,21 @@
 /// extra bytes are rejected.
 extension FrameKind {
     /// A client's `KeyRequest`; answered by a `KeyResponse`.
-    public static let request = FrameKind(rawValue: 16)
+    package static let request = FrameKind(rawValue: 16)
     /// A `PeerRequest` between nodes; answered by a `PeerResponse`.
-    public static let replica = FrameKind(rawValue: 17)
+    package static let replica = FrameKind(rawValue: 17)
     /// A `HandoffRequest` between nodes; answered by a `HandoffResponse`.
-    public static let handoff = FrameKind(rawValue: 18)
+    package static let handoff = FrameKind(rawValue: 18)
     /// A `MembershipExchange` between nodes; answered by another.
-    public static let exchange = FrameKind(rawValue: 19)
+    package static let exchange = FrameKind(rawValue: 19)
     /// A `GossipState` between nodes; answered by a `PushPullReply`.
-    public static let pushPull = FrameKind(rawValue: 20)
+    package static let pushPull = FrameKind(rawValue: 20)
     /// A `ClusterRequest`; answered by JSON of at most `ClusterRequest.answerByteLimit` bytes.
-    public static let query = FrameKind(rawValue: 21)
+    package static let query = FrameKind(rawValue: 21)
     /// An empty message between nodes; answered by `NodeStatistics`.
-    public static let statistics = FrameKind(rawValue: 22)
+    package static let statistics = FrameKind(rawValue: 22)
     /// A `FormationNote` between new nodes that have not formed a cluster yet; answered by another.
-    public static let formation = FrameKind(rawValue: 23)
+    package static let formation = FrameKind(rawValue: 23)
     /// An `Exchange` of an atomic operation between nodes; answered by an `ExchangeAnswer`.
     package static let consensus = FrameKind(rawValue: 24)
     /// An administrator's `SecurityCommand`; answered by a `SecurityAnswer`. The module `AccessControl` has both.
@@ -32,11 +32,11 @@ extension FrameKind {
     /// A `ChannelMessage` between nodes; answered by the number of its receivers.
     package static let channel: FrameKind = FrameKind(rawValue: 29)
     /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
-    public static let backup = FrameKind(rawValue: 30)
+    package static let backup = FrameKind(rawValue: 30)
     /// A `RedisQuestion` between nodes; answered by a `RedisAnswer`. The module `KeyQueries` has both.
     package static let redis: FrameKind = FrameKind(rawValue: 32)
     /// A `GroupQuestion` between nodes; answered by a `GroupAnswer`. The module `RowGroups` has both.
     package static let group: FrameKind = FrameKind(rawValue: 33)
-    /// Several reads by hash between nodes, or their answers (`ReadBundles` in the module `NodeRuntime`).
+    /// Several reads by hash between nodes, or their answers (`ReadBundles` in the module `NodeRequests`).
     package static let reads: FrameKind = FrameKind(rawValue: 35)
 }

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The reason why a connection was rejected, with the expected value where there is one.
 public enum HandshakeRefusal: Error, Hashable, Sendable {
@@ -136,20 +136,5 @@ extension HandshakeRefusal: CustomStringConvertible {
         case .unauthorized: "the credential is missing or wrong"
         case .other(let text): text
         }
-    }
-}
-
-extension String {
-    /// Returns the longest prefix of whole characters that has at most `limit` bytes.
-    package func cut(toByteCount limit: Int) -> String {
-        guard utf8.count > limit else { return self }
-        var cut = ""
-        var byteCount = 0
-        for character in self {
-            byteCount += character.utf8.count
-            guard byteCount <= limit else { break }
-            cut.append(character)
-        }
-        return cut
     }
 }

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The role of the end that opens a connection.
 @frozen

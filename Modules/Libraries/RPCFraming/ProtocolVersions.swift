@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The range of protocol versions that one end supports.
 public struct ProtocolVersions: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 extension Directive {
     /// The upper bits of the kind's byte announce registers that only releases from 0.2 on can read.

@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// What operators have said about a member. It overrides what the member reports itself.
 ///

@@ -1,4 +1,4 @@
-public import Hashing
+import Hashing
 import StateMachines
 
 /// The owners, holders and fallbacks of each partition: a pure function of a membership.

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 // id 16 bytes | version u64 | boot ID u64 | state u8 | ports 3 × u16 | weight u32 | name | host | zone | software
 // version, each after its length | holdings | number of boot IDs u8, boot IDs u64 | directive, 9 bytes or more. All but

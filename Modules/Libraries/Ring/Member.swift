@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// The record of a member: two registers with different writers.
 ///

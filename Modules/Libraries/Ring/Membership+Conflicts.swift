@@ -1,5 +1,5 @@
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// An operator's change that does not take effect, because of another one that was applied at the same time.
 public enum MembershipConflict: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The records of all members, including former ones: a table that converges by merging.
 ///

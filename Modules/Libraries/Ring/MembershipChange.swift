@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A change to the membership that an operator requests.
 public enum MembershipChange: Hashable, Sendable {

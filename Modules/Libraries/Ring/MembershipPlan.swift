@@ -1,27 +1,27 @@
 import Hashing
 import PlantedBugs
-public import StateMachines
+import StateMachines
 
 /// What some changes to a membership would do, so that an operator can decide.
 ///
 /// A plan is a pure function of the membership and the changes, and no node stores it. The node that applies the
 /// changes computes the plan again: its ``token`` is the same if the changes still do the same.
-public struct MembershipPlan: Hashable, Sendable {
+package struct MembershipPlan: Hashable, Sendable {
     /// Partitions that a member has to fetch from another because of the changes.
-    public struct Move: Hashable, Sendable {
+    package struct Move: Hashable, Sendable {
         /// The member that gives the partitions away if it can still be asked, or else another holder. The recipient
         /// may copy them from any holder.
-        public let from: NodeID
+        package let from: NodeID
         /// The recipient.
-        public let to: NodeID
+        package let to: NodeID
         /// The partitions.
-        public let partitionSet: PartitionSet
+        package let partitionSet: PartitionSet
         /// The number of partitions.
-        public var partitions: Int { partitionSet.count }
+        package var partitions: Int { partitionSet.count }
     }
 
     /// Something that an operator must accept before the changes are applied.
-    public enum Risk: String, Hashable, Sendable, CaseIterable {
+    package enum Risk: String, Hashable, Sendable, CaseIterable {
         /// A holder of some partitions is removed, and no remaining member that can be reached has a complete copy.
         case lastCopy = "last-copy"
         /// There are fewer members than copies, and so fewer copies of each key.
@@ -33,7 +33,7 @@ public struct MembershipPlan: Hashable, Sendable {
     }
 
     /// Why changes cannot be applied at all.
-    public enum Failure: Error, Hashable, Sendable {
+    package enum Failure: Error, Hashable, Sendable {
         /// There are no changes, or more than ``PlanToken/changeLimit``.
         case wrongCount
         /// The member of this change is unknown, has left, or was removed.
@@ -45,33 +45,33 @@ public struct MembershipPlan: Hashable, Sendable {
     }
 
     /// Identifies the changes and the membership.
-    public let token: PlanToken
+    package let token: PlanToken
     /// What moves, ordered by sender and recipient.
-    public let moves: [Move]
+    package let moves: [Move]
     /// What the changes would break, with the number of partitions that lose their last copy, or of the copies,
     /// zones or owners at a site that remain.
-    public let risks: [Risk: Int]
+    package let risks: [Risk: Int]
     /// The sites of ``Risk/smallerSite``, as they are after the changes.
     package let smallerSites: [SiteLayout.Zone]
     /// The least number of complete copies of a partition while the data moves, at members that can be reached.
-    public let leastCopies: Int
+    package let leastCopies: Int
     /// The number of partitions of which a quorum of the copies is removed, with those removed earlier and not restored
     /// yet. The remaining copies may lack acknowledged writes.
-    public let partitionsLosingQuorum: Int
+    package let partitionsLosingQuorum: Int
     /// The same for the copies at one site, which may be the only ones with its local writes.
     package let partitionsLosingLocalQuorum: Int
     /// The number of partitions that lose either quorum if the members that cannot be reached have lost their copies
     /// too. Only an operator may apply a plan with such partitions.
     package let partitionsAtRisk: Int
     /// The membership after the changes. To apply the plan, merge it.
-    public let result: Membership
+    package let result: Membership
 
     /// Computes a plan in O(members × partitions).
     ///
     /// - Parameters:
     ///   - ring: Any ring, such as the current one. It can save time.
     ///   - isReachable: Whether a member can be reached. The copies of others may be lost.
-    public init(
+    package init(
         _ changes: [MembershipChange], to membership: Membership, configuration: RingConfiguration,
         after ring: HashRing? = nil, isReachable: (NodeID) -> Bool = { _ in true }
     ) throws(Failure) {

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 // A header byte (the form in the top three bits, the base-2 logarithm of the capacity in the other five), then:
 //   none, all   nothing

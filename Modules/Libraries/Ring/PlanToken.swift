@@ -1,14 +1,14 @@
-public import StateMachines
+import StateMachines
 
 /// The changes of a ``MembershipPlan``, and a digest of the membership for which they were planned.
 ///
 /// An operator returns the token to apply the changes, so that no node has to store the plan.
-public struct PlanToken: Hashable, Sendable {
+package struct PlanToken: Hashable, Sendable {
     /// The changes, in the order in which they are applied: at most ``changeLimit``.
-    public let changes: [MembershipChange]
+    package let changes: [MembershipChange]
     /// A digest of what placement depends on: the members with their weights and zones, and which member took the
     /// place of which. It does not change while partitions move.
-    public let basis: UInt64
+    package let basis: UInt64
 
     /// Whether the plan also has the cluster balance its tables. It may then have no changes.
     package let balancesTables: Bool
@@ -17,7 +17,7 @@ public struct PlanToken: Hashable, Sendable {
     private static let balancingTag: UInt8 = 0x80
 
     /// The maximum number of changes.
-    public static let changeLimit = 64
+    package static let changeLimit = 64
 
     init(changes: [MembershipChange], basis: UInt64, balancesTables: Bool = false) {
         self.balancesTables = balancesTables
@@ -26,7 +26,7 @@ public struct PlanToken: Hashable, Sendable {
     }
 
     /// Reads the text form of a token.
-    public init(text: String) throws(DecodingFailure) {
+    package init(text: String) throws(DecodingFailure) {
         guard text.utf8.count <= 8192, var buffer = Base64.url.decode(text) else { throw .invalid("a plan") }
         basis = try buffer.decodeInteger("the basis of a plan")
         balancesTables = buffer.getInteger(at: buffer.readerIndex) == Self.balancingTag
@@ -41,7 +41,7 @@ public struct PlanToken: Hashable, Sendable {
     }
 
     /// The text form: letters, digits, `-` and `_`.
-    public var text: String {
+    package var text: String {
         var buffer = ByteBuffer()
         buffer.writeInteger(basis)
         if balancesTables { buffer.writeInteger(Self.balancingTag) }

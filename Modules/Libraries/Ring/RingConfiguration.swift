@@ -1,5 +1,5 @@
-public import Hashing
-public import StateMachines
+import Hashing
+import StateMachines
 
 /// The parameters that are fixed when a cluster is created: the number of partitions, the number of copies, the
 /// hash function, and an ID.

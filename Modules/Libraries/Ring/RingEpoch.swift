@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The identifier of one state of the membership, which requests and responses carry.
 ///

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The partitions that move when one ring replaces another, so that an operator can see them in advance.
 public struct RingPlan: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import Hashing
+import Hashing
 import StateMachines
 
 /// The tokens of all keys, and their division into partitions of equal size. The top bits of a token are the index of

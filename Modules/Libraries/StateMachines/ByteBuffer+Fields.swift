@@ -10,11 +10,11 @@
 
 extension ByteBuffer {
     /// The maximum size of a 64-bit varint in bytes.
-    public static let varintByteLimit = 10
+    @usableFromInline package static let varintByteLimit = 10
 
     /// Writes an unsigned LEB128 varint: seven bits per byte, the least significant first; 1 to 10 bytes.
     @inlinable
-    public mutating func writeVarint(_ value: UInt64) {
+    package mutating func writeVarint(_ value: UInt64) {
         guard value >= 0x80 else {
             writeInteger(UInt8(truncatingIfNeeded: value))
             return
@@ -35,19 +35,19 @@ extension ByteBuffer {
 
     /// Returns the number of bytes that ``writeVarint(_:)`` writes for a value.
     @inlinable
-    public static func varintByteCount(_ value: UInt64) -> Int {
+    package static func varintByteCount(_ value: UInt64) -> Int {
         (70 - (value | 1).leadingZeroBitCount) / 7
     }
 
     /// Reads a varint. Rejects one that is longer than its value needs, so that every value has exactly one encoding.
     @inlinable
-    public mutating func decodeVarint(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
+    package mutating func decodeVarint(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
         try decodeFields { (reader) throws(DecodingFailure) in try reader.decodeVarint(field()) }
     }
 
     /// Reads a varint of at most `limit`, such as a length or a count.
     @inlinable
-    public mutating func decodeCount(
+    package mutating func decodeCount(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> Int {
         try decodeFields { (reader) throws(DecodingFailure) in try reader.decodeCount(limit: limit, field()) }
@@ -55,7 +55,7 @@ extension ByteBuffer {
 
     /// Reads a big-endian integer of fixed width.
     @inlinable
-    public mutating func decodeInteger<Value: FixedWidthInteger>(
+    package mutating func decodeInteger<Value: FixedWidthInteger>(
         as type: Value.Type = Value.self, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> Value {
         guard let value = readInteger(as: type) else { throw .truncated(field()) }
@@ -64,14 +64,14 @@ extension ByteBuffer {
 
     /// Writes bytes, preceded by their length as a varint.
     @inlinable
-    public mutating func writePrefixed(_ bytes: ByteBuffer) {
+    package mutating func writePrefixed(_ bytes: ByteBuffer) {
         writeVarint(UInt64(bytes.readableBytes))
         writeImmutableBuffer(bytes)
     }
 
     /// Reads length-prefixed bytes, at most `limit`, as a slice of this buffer, without copying.
     @inlinable
-    public mutating func decodePrefixed(
+    package mutating func decodePrefixed(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> ByteBuffer {
         let count = try decodeCount(limit: limit, field())
@@ -81,14 +81,14 @@ extension ByteBuffer {
 
     /// Writes text as UTF-8, preceded by its length as a varint.
     @inlinable
-    public mutating func writePrefixed(_ text: String) {
+    package mutating func writePrefixed(_ text: String) {
         writeVarint(UInt64(text.utf8.count))
         writeString(text)
     }
 
     /// Reads length-prefixed text of at most `limit` bytes. Rejects invalid UTF-8.
     @inlinable
-    public mutating func decodePrefixedString(
+    package mutating func decodePrefixedString(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> String {
         try decodeFields { (reader) throws(DecodingFailure) in
@@ -98,27 +98,27 @@ extension ByteBuffer {
 
     /// Writes the 16 bytes of a node ID.
     @inlinable
-    public mutating func writeNodeID(_ id: NodeID) {
+    package mutating func writeNodeID(_ id: NodeID) {
         writeMultipleIntegers(id.high, id.low)
     }
 
     /// Returns the node ID at an index without moving the reader index, or `nil` if there are fewer than 16 bytes.
     @inlinable
-    public func getNodeID(at index: Int) -> NodeID? {
+    package func getNodeID(at index: Int) -> NodeID? {
         guard let (high, low) = getMultipleIntegers(at: index, as: (UInt64, UInt64).self) else { return nil }
         return NodeID(high: high, low: low)
     }
 
     /// Reads the 16 bytes of a node ID.
     @inlinable
-    public mutating func decodeNodeID(_ field: @autoclosure () -> String) throws(DecodingFailure) -> NodeID {
+    package mutating func decodeNodeID(_ field: @autoclosure () -> String) throws(DecodingFailure) -> NodeID {
         guard let (high, low) = readMultipleIntegers(as: (UInt64, UInt64).self) else { throw .truncated(field()) }
         return NodeID(high: high, low: low)
     }
 
     /// Throws if bytes follow the end of a message, so that every message has exactly one encoding.
     @inlinable
-    public func decodeEnd(_ field: @autoclosure () -> String) throws(DecodingFailure) {
+    package func decodeEnd(_ field: @autoclosure () -> String) throws(DecodingFailure) {
         guard readableBytes == 0 else { throw .invalid(field()) }
     }
 }

@@ -6,7 +6,7 @@ import struct NIOCore.ByteBufferAllocator
 extension ByteBuffer {
     /// Creates an empty buffer with room for `capacity` bytes. Reserving capacity in an existing empty buffer costs
     /// twice as much, because all empty buffers share one storage.
-    public init(capacity: Int) {
+    @usableFromInline package init(capacity: Int) {
         self = ByteBufferAllocator().buffer(capacity: capacity)
     }
 }

@@ -4,7 +4,7 @@
 /// Setting, changing and removing a deadline takes O(log n), finding the earliest O(1). Equal deadlines expire in the
 /// order of their IDs, so that a run can be replayed. The IDs must be small: the queue takes eight bytes for each
 /// number up to the largest ID that was ever set.
-public struct DeadlineQueue: Sendable {
+package struct DeadlineQueue: Sendable {
     private struct Entry {
         var deadline: Instant
         let id: UInt32
@@ -21,23 +21,23 @@ public struct DeadlineQueue: Sendable {
     private var positions: [Int] = []
 
     /// Creates an empty queue.
-    public init() {}
+    package init() {}
 
     /// The earliest deadline, or `nil` if there is none.
-    public var earliest: Instant? { heap.first?.deadline }
+    package var earliest: Instant? { heap.first?.deadline }
 
     /// The number of deadlines.
-    public var count: Int { heap.count }
+    package var count: Int { heap.count }
 
     /// Returns the deadline of `id`, if it has one.
-    public func deadline(of id: UInt32) -> Instant? {
+    package func deadline(of id: UInt32) -> Instant? {
         let index = Int(id)
         guard index < positions.count, positions[index] != Self.absent else { return nil }
         return heap[positions[index]].deadline
     }
 
     /// Sets the deadline of `id`, replacing the previous one.
-    public mutating func set(_ deadline: Instant, for id: UInt32) {
+    package mutating func set(_ deadline: Instant, for id: UInt32) {
         let index = Int(id)
         while positions.count <= index {
             positions.append(Self.absent)
@@ -55,14 +55,14 @@ public struct DeadlineQueue: Sendable {
     }
 
     /// Removes the deadline of `id`, if it has one.
-    public mutating func remove(_ id: UInt32) {
+    package mutating func remove(_ id: UInt32) {
         let index = Int(id)
         guard index < positions.count, positions[index] != Self.absent else { return }
         removeEntry(at: positions[index])
     }
 
     /// Removes the earliest deadline that is at `now` or before and returns its ID, or returns `nil` if there is none.
-    public mutating func popExpired(at now: Instant) -> UInt32? {
+    package mutating func popExpired(at now: Instant) -> UInt32? {
         guard let first = heap.first, first.deadline <= now else { return nil }
         removeEntry(at: 0)
         return first.id

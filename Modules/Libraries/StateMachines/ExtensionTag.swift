@@ -7,12 +7,12 @@
 /// | … | content |
 ///
 /// Readers skip unknown tags, so a message can grow without a new protocol version.
-public struct ExtensionTag: RawRepresentable, Hashable, Sendable {
+package struct ExtensionTag: RawRepresentable, Hashable, Sendable {
     /// The byte that identifies the field.
-    public let rawValue: UInt8
+    package let rawValue: UInt8
 
     /// Creates the tag with this byte.
-    public init(rawValue: UInt8) {
+    package init(rawValue: UInt8) {
         self.rawValue = rawValue
     }
 }
@@ -20,7 +20,7 @@ public struct ExtensionTag: RawRepresentable, Hashable, Sendable {
 extension ByteBuffer {
     /// Writes an extension field, which must come after those with lower tags. Omits the field if `body` writes more
     /// than 65,535 bytes.
-    public mutating func writeExtension(_ tag: ExtensionTag, _ body: (inout ByteBuffer) -> Void) {
+    package mutating func writeExtension(_ tag: ExtensionTag, _ body: (inout ByteBuffer) -> Void) {
         let start = writerIndex
         writeFields(byteLimit: 3) { writer in
             writer.writeInteger(tag.rawValue)
@@ -37,7 +37,7 @@ extension ByteBuffer {
 
     /// Reads all extension fields up to the end of the buffer. `read` gets each one in a slice of its own and has to
     /// read either all of it or nothing.
-    public mutating func decodeExtensions(
+    package mutating func decodeExtensions(
         _ message: @autoclosure () -> String,
         _ read: (_ tag: ExtensionTag, _ field: inout ByteBuffer) throws(DecodingFailure) -> Void = {
             (_, _) throws(DecodingFailure) in

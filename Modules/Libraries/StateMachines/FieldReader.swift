@@ -4,7 +4,7 @@
 /// reader accesses it once, in ``NIOCore/ByteBuffer/decodeFields(_:)``. It checks every read against the bytes that are
 /// left: truncated or invalid input throws a ``DecodingFailure`` and never traps.
 @frozen
-public struct FieldReader: ~Copyable {
+@usableFromInline package struct FieldReader: ~Copyable {
     @usableFromInline let buffer: ByteBuffer
     /// The buffer's readable bytes.
     @usableFromInline let bytes: UnsafeRawBufferPointer
@@ -19,11 +19,11 @@ public struct FieldReader: ~Copyable {
 
     /// The number of bytes that have not been read.
     @inlinable
-    public var readableBytes: Int { bytes.count &- offset }
+    package var readableBytes: Int { bytes.count &- offset }
 
     /// Reads a varint. Rejects one that is longer than its value needs, so that every value has exactly one encoding.
     @inlinable
-    public mutating func decodeVarint(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
+    package mutating func decodeVarint(_ field: @autoclosure () -> String) throws(DecodingFailure) -> UInt64 {
         guard offset < bytes.count else { throw .truncated(field()) }
         let first = bytes[offset]
         offset &+= 1
@@ -55,7 +55,7 @@ public struct FieldReader: ~Copyable {
 
     /// Reads a varint of at most `limit`, such as a length or a count.
     @inlinable
-    public mutating func decodeCount(
+    package mutating func decodeCount(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> Int {
         let value = try decodeVarint(field())
@@ -65,7 +65,7 @@ public struct FieldReader: ~Copyable {
 
     /// Reads a big-endian integer of fixed width.
     @inlinable
-    public mutating func decodeInteger<Value: FixedWidthInteger>(
+    package mutating func decodeInteger<Value: FixedWidthInteger>(
         as type: Value.Type = Value.self, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> Value {
         guard readableBytes >= MemoryLayout<Value>.size else { throw .truncated(field()) }
@@ -76,7 +76,7 @@ public struct FieldReader: ~Copyable {
 
     /// Reads length-prefixed bytes, at most `limit`, as a slice of the buffer, without copying.
     @inlinable
-    public mutating func decodePrefixed(
+    package mutating func decodePrefixed(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> ByteBuffer {
         let count = try decodeCount(limit: limit, field())
@@ -89,7 +89,7 @@ public struct FieldReader: ~Copyable {
 
     /// Reads length-prefixed text of at most `limit` bytes. Rejects invalid UTF-8.
     @inlinable
-    public mutating func decodePrefixedString(
+    package mutating func decodePrefixedString(
         limit: Int, _ field: @autoclosure () -> String
     ) throws(DecodingFailure) -> String {
         let count = try decodeCount(limit: limit, field())
@@ -113,7 +113,7 @@ public struct FieldReader: ~Copyable {
 
     /// Reads the 16 bytes of a node ID.
     @inlinable
-    public mutating func decodeNodeID(_ field: @autoclosure () -> String) throws(DecodingFailure) -> NodeID {
+    package mutating func decodeNodeID(_ field: @autoclosure () -> String) throws(DecodingFailure) -> NodeID {
         guard readableBytes >= NodeID.byteCount else { throw .truncated(field()) }
         let high = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self))
         let low = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: offset &+ 8, as: UInt64.self))
@@ -123,7 +123,7 @@ public struct FieldReader: ~Copyable {
 
     /// Throws if bytes follow the end of a message, so that every message has exactly one encoding.
     @inlinable
-    public func decodeEnd(_ field: @autoclosure () -> String) throws(DecodingFailure) {
+    package func decodeEnd(_ field: @autoclosure () -> String) throws(DecodingFailure) {
         guard readableBytes == 0 else { throw .invalid(field()) }
     }
 }
@@ -132,7 +132,7 @@ extension ByteBuffer {
     /// Reads fields with a single access to the storage, and advances the reader index past them. If `body` throws, the
     /// reader index does not move.
     @inlinable
-    public mutating func decodeFields<Value>(
+    package mutating func decodeFields<Value>(
         _ body: (inout FieldReader) throws(DecodingFailure) -> Value
     ) throws(DecodingFailure) -> Value {
         let buffer = self

@@ -4,12 +4,12 @@
 /// fields. A writer checks them once, in ``NIOCore/ByteBuffer/writeFields(byteLimit:_:)``. Writing more than was
 /// reserved is a programming error and traps.
 @frozen
-public struct FieldWriter: ~Copyable {
+@usableFromInline package struct FieldWriter: ~Copyable {
     @usableFromInline let bytes: UnsafeMutableRawBufferPointer
     @usableFromInline var written = 0
     /// The number of bytes that have been written.
     @inlinable
-    public var byteCount: Int { written }
+    package var byteCount: Int { written }
 
     /// Creates a writer over memory that the caller owns and keeps valid while the writer is in use.
     @inlinable
@@ -30,14 +30,14 @@ public struct FieldWriter: ~Copyable {
 
     /// Writes a big-endian integer of fixed width.
     @inlinable @inline(__always)
-    public mutating func writeInteger<Value: FixedWidthInteger>(_ value: Value) {
+    package mutating func writeInteger<Value: FixedWidthInteger>(_ value: Value) {
         let offset = claim(MemoryLayout<Value>.size)
         bytes.storeBytes(of: value.bigEndian, toByteOffset: offset, as: Value.self)
     }
 
     /// Writes an unsigned LEB128 varint: seven bits per byte, the least significant first; 1 to 10 bytes.
     @inlinable @inline(__always)
-    public mutating func writeVarint(_ value: UInt64) {
+    package mutating func writeVarint(_ value: UInt64) {
         if value < 0x80 { writeInteger(UInt8(truncatingIfNeeded: value)) } else { writeLongVarint(value) }
     }
 
@@ -53,7 +53,7 @@ public struct FieldWriter: ~Copyable {
 
     /// Writes the 16 bytes of a node ID.
     @inlinable
-    public mutating func writeNodeID(_ id: NodeID) {
+    package mutating func writeNodeID(_ id: NodeID) {
         let offset = claim(NodeID.byteCount)
         bytes.storeBytes(of: id.high.bigEndian, toByteOffset: offset, as: UInt64.self)
         bytes.storeBytes(of: id.low.bigEndian, toByteOffset: offset &+ 8, as: UInt64.self)
@@ -61,7 +61,7 @@ public struct FieldWriter: ~Copyable {
 
     /// Writes bytes without a length.
     @inlinable @inline(__always)
-    public mutating func writeBytes(_ source: UnsafeRawBufferPointer) {
+    package mutating func writeBytes(_ source: UnsafeRawBufferPointer) {
         let offset = claim(source.count)
         guard let start = source.baseAddress else { return }
         bytes.baseAddress?.advanced(by: offset).copyMemory(from: start, byteCount: source.count)
@@ -69,13 +69,13 @@ public struct FieldWriter: ~Copyable {
 
     /// Writes a buffer's readable bytes without a length.
     @inlinable
-    public mutating func writeBytes(_ source: ByteBuffer) {
+    package mutating func writeBytes(_ source: ByteBuffer) {
         source.withUnsafeReadableBytes { writeBytes($0) }
     }
 
     /// Writes `count` zero bytes.
     @inlinable
-    public mutating func writeZeros(_ count: Int) {
+    package mutating func writeZeros(_ count: Int) {
         let offset = claim(count)
         for index in offset..<offset &+ count {
             bytes[index] = 0
@@ -84,14 +84,14 @@ public struct FieldWriter: ~Copyable {
 
     /// Writes bytes, preceded by their length as a varint.
     @inlinable
-    public mutating func writePrefixed(_ source: ByteBuffer) {
+    package mutating func writePrefixed(_ source: ByteBuffer) {
         writeVarint(UInt64(source.readableBytes))
         writeBytes(source)
     }
 
     /// Writes text as UTF-8, preceded by its length as a varint.
     @inlinable
-    public mutating func writePrefixed(_ text: String) {
+    package mutating func writePrefixed(_ text: String) {
         guard !text.isEmpty else { return writeVarint(0) }
         var text = text
         text.withUTF8 { source in
@@ -102,7 +102,7 @@ public struct FieldWriter: ~Copyable {
 
     /// Overwrites bytes that were written before with a big-endian integer.
     @inlinable
-    public mutating func setInteger<Value: FixedWidthInteger>(_ value: Value, at offset: Int) {
+    package mutating func setInteger<Value: FixedWidthInteger>(_ value: Value, at offset: Int) {
         precondition(
             offset >= 0 && offset <= written &- MemoryLayout<Value>.size,
             "the integer at offset \(offset) exceeds the \(written) bytes written")
@@ -111,7 +111,7 @@ public struct FieldWriter: ~Copyable {
 
     /// Calls `body` with the bytes that were written from `offset` on.
     @inlinable
-    public func withBytes<Result>(from offset: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    package func withBytes<Result>(from offset: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         body(UnsafeRawBufferPointer(rebasing: bytes[offset..<written]))
     }
 }
@@ -119,7 +119,7 @@ public struct FieldWriter: ~Copyable {
 extension ByteBuffer {
     /// Writes fields of at most `byteLimit` bytes in total, for which space is reserved once.
     @inlinable
-    public mutating func writeFields(byteLimit: Int, _ body: (inout FieldWriter) -> Void) {
+    package mutating func writeFields(byteLimit: Int, _ body: (inout FieldWriter) -> Void) {
         if capacity == 0 {
             self = ByteBuffer(capacity: byteLimit)
         }
@@ -134,5 +134,5 @@ extension ByteBuffer {
 
     /// Returns the maximum size of `byteCount` bytes with their length prefix.
     @inlinable
-    public static func prefixedByteLimit(_ byteCount: Int) -> Int { varintByteLimit + byteCount }
+    package static func prefixedByteLimit(_ byteCount: Int) -> Int { varintByteLimit + byteCount }
 }

@@ -56,7 +56,7 @@ public struct Instant: InstantProtocol, Sendable {
 extension Duration {
     /// The duration in whole nanoseconds, saturating at ±292 years.
     @inlinable
-    public var nanoseconds: Int64 {
+    package var nanoseconds: Int64 {
         let (seconds, attoseconds) = components
         let (scaled, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
         guard !overflow else { return seconds > 0 ? .max : .min }

@@ -3,34 +3,34 @@
 /// An index is reused with a new generation, so a late response does not find another operation's element. Generations
 /// wrap around after 2³² uses of an index: an ID may be kept until its request's deadline, but not forever.
 @frozen
-public struct SlotID: Hashable, Sendable {
+@usableFromInline package struct SlotID: Hashable, Sendable {
     /// The index in the table.
-    public let index: UInt32
+    @usableFromInline package let index: UInt32
     /// Which use of the index this is.
-    public let generation: UInt32
+    @usableFromInline package let generation: UInt32
 
     /// Creates the ID of the `generation`th use of `index`.
     @inlinable
-    public init(index: UInt32, generation: UInt32) {
+    package init(index: UInt32, generation: UInt32) {
         self.index = index
         self.generation = generation
     }
 
     /// Creates an ID from its 64-bit form.
     @inlinable
-    public init(rawValue: UInt64) {
+    package init(rawValue: UInt64) {
         self.init(index: UInt32(truncatingIfNeeded: rawValue), generation: UInt32(truncatingIfNeeded: rawValue >> 32))
     }
 
     /// The ID as 64 bits, to be sent in a message.
     @inlinable
-    public var rawValue: UInt64 { UInt64(generation) << 32 | UInt64(index) }
+    package var rawValue: UInt64 { UInt64(generation) << 32 | UInt64(index) }
 }
 
 /// A bounded table of operations in flight: insertion, lookup and removal take O(1) without hashing, and stale IDs
 /// are not found.
 @frozen
-public struct SlotTable<Element> {
+@usableFromInline package struct SlotTable<Element> {
     @usableFromInline
     struct Slot {
         @usableFromInline var generation: UInt32
@@ -47,26 +47,26 @@ public struct SlotTable<Element> {
     @usableFromInline var free: [UInt32] = []
 
     /// The maximum number of elements.
-    public let capacity: Int
+    @usableFromInline package let capacity: Int
 
     /// Creates an empty table for at most `capacity` elements. Memory is allocated as it fills.
     @inlinable
-    public init(capacity: Int) {
+    package init(capacity: Int) {
         precondition(capacity > 0 && capacity < Int(UInt32.max), "invalid slot table capacity \(capacity)")
         self.capacity = capacity
     }
 
     /// The number of elements.
     @inlinable
-    public var count: Int { slots.count - free.count }
+    package var count: Int { slots.count - free.count }
 
     /// Whether the table is full.
     @inlinable
-    public var isFull: Bool { count == capacity }
+    package var isFull: Bool { count == capacity }
 
     /// Inserts an element and returns its ID, or returns `nil` if the table is full.
     @inlinable
-    public mutating func insert(_ element: consuming Element) -> SlotID? {
+    package mutating func insert(_ element: consuming Element) -> SlotID? {
         if let index = free.popLast() {
             slots[Int(index)].element = element
             return SlotID(index: index, generation: slots[Int(index)].generation)
@@ -78,7 +78,7 @@ public struct SlotTable<Element> {
 
     /// Returns whether the element with this ID is still in the table.
     @inlinable
-    public func contains(_ id: SlotID) -> Bool {
+    package func contains(_ id: SlotID) -> Bool {
         Int(id.index) < slots.count && slots[Int(id.index)].generation == id.generation
             && slots[Int(id.index)].element != nil
     }
@@ -86,7 +86,7 @@ public struct SlotTable<Element> {
     /// The element with this ID, or `nil` if it has been removed. Setting `nil` removes the element. Setting a value
     /// for an ID whose element has been removed has no effect.
     @inlinable
-    public subscript(id: SlotID) -> Element? {
+    package subscript(id: SlotID) -> Element? {
         get {
             guard Int(id.index) < slots.count, slots[Int(id.index)].generation == id.generation else { return nil }
             return slots[Int(id.index)].element
@@ -112,7 +112,7 @@ public struct SlotTable<Element> {
     /// Cheaper than the subscript, whose setter allocates a coroutine frame and space for an element on the heap.
     @inlinable
     @discardableResult
-    public mutating func change<Result>(_ id: SlotID, _ body: (inout Element) -> Result) -> Result? {
+    package mutating func change<Result>(_ id: SlotID, _ body: (inout Element) -> Result) -> Result? {
         guard contains(id) else { return nil }
         // The element is there. Moving it out and back would cost more than most changes.
         // swift-format-ignore: NeverForceUnwrap
@@ -122,7 +122,7 @@ public struct SlotTable<Element> {
     /// Removes and returns the element with this ID, or returns `nil` if it has been removed before.
     @inlinable
     @discardableResult
-    public mutating func remove(_ id: SlotID) -> Element? {
+    package mutating func remove(_ id: SlotID) -> Element? {
         guard contains(id) else { return nil }
         let index = Int(id.index)
         let element = slots[index].element.take()
@@ -132,14 +132,14 @@ public struct SlotTable<Element> {
 
     /// Returns the ID of the element at an index, or `nil` if there is none.
     @inlinable
-    public func id(at index: UInt32) -> SlotID? {
+    package func id(at index: UInt32) -> SlotID? {
         guard Int(index) < slots.count, slots[Int(index)].element != nil else { return nil }
         return SlotID(index: index, generation: slots[Int(index)].generation)
     }
 
     /// The IDs of all elements in ascending order of their indices. O(capacity), so not for hot paths.
     @inlinable
-    public var ids: [SlotID] {
+    package var ids: [SlotID] {
         slots.indices.compactMap { index in
             slots[index].element == nil
                 ? nil : SlotID(index: UInt32(index), generation: slots[index].generation)

@@ -4,12 +4,10 @@
 @_exported public import enum Causality.Expiry
 @_exported public import struct Causality.Object
 @_exported public import enum Causality.Precondition
-@_exported public import struct Causality.ReapGeneration
 @_exported public import struct Causality.Sibling
 @_exported public import struct Causality.SiblingLimits
 @_exported public import enum Causality.WriteContext
 @_exported public import enum Hashing.KeyHash
-@_exported public import struct Ring.DirtyPartition
 @_exported public import struct Ring.PartitionID
 @_exported public import struct Ring.TokenSpace
 @_exported public import struct StateMachines.ByteBuffer

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 import Storage
 import Synchronization
 

@@ -1,5 +1,5 @@
 import StateMachines
-public import Storage
+import Storage
 import Synchronization
 
 /// A disk in memory that distinguishes between written and durable bytes, and that fails on request. For tests, the

@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import StateMachines
 import TableEngine
 

@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import RowGroups
 import TableEngine
 

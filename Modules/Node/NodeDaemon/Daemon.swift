@@ -1,10 +1,10 @@
 import CSystemMemory
 import Logging
-import NodeCore
+import NodeControl
 import NodeHTTPAPI
 import NodeRedisAPI
 import NodeRuntime
-public import NodeSettings
+import NodeSettings
 import RequestTracing
 import ServiceLifecycle
 import StateMachines
@@ -19,18 +19,18 @@ import UnixSignals
 /// SIGINT, HTTP and Redis stop first; then the node finishes the requests in flight and closes its storage. SIGHUP,
 /// SIGUSR1 and SIGUSR2 ask other programs to open their log files again. The node has no such file, so it logs these
 /// signals and goes on; at SIGHUP, it also reads its secret and certificates again.
-public struct Daemon: Sendable {
+package struct Daemon: Sendable {
     private let configuration: DaemonConfiguration
     private let log: NodeLog
 
     /// A node with this configuration.
-    public init(_ configuration: DaemonConfiguration, log: NodeLog) {
+    package init(_ configuration: DaemonConfiguration, log: NodeLog) {
         self.configuration = configuration
         self.log = log
     }
 
     /// Runs until a signal, or until `toystore leave` stops it; throws if the node cannot start, or has to stop.
-    public func run() async throws {
+    package func run() async throws {
         let openFiles = DescriptorLimit.raise()
         if openFiles < 4096 {
             log.logger.warning(

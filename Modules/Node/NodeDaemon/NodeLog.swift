@@ -1,12 +1,12 @@
 import Glibc
-public import Logging
+import Logging
 import NodeRuntime
-public import NodeSettings
+import NodeSettings
 import ProcessOutput
 
 /// Writes a node's log to standard error, as text or as one JSON object for each line. A log that cannot be written, or
 /// whose reader does not read, never delays the node.
-public struct NodeLog: Sendable {
+package struct NodeLog: Sendable {
     /// Whether the standard error is the stream that systemd has connected to its journal.
     private static let isJournal: Bool = {
         var status = stat()
@@ -15,13 +15,13 @@ public struct NodeLog: Sendable {
     }()
 
     /// The node's logger.
-    public let logger: Logger
+    package let logger: Logger
     private let node: String
     private let format: LogLine.Format
     private let output: LineOutput
 
     /// Sets up logging for the whole process. Call it once.
-    public init(_ configuration: DaemonConfiguration) {
+    package init(_ configuration: DaemonConfiguration) {
         OutputDescriptor.ignoreClosedPipes()
         let node = configuration.server.nodeName(atPort: configuration.server.port)
         let format = configuration.logFormat
@@ -62,7 +62,7 @@ public struct NodeLog: Sendable {
     }
 
     /// Logs why the node has ended, and writes the rest of the log. Takes a second at most.
-    public func end(with failure: (any Error)? = nil) {
+    package func end(with failure: (any Error)? = nil) {
         if let failure {
             switch format {
             case .text:

@@ -1,5 +1,5 @@
 import Logging
-import NodeCore
+import NodeControl
 import NodeRuntime
 
 /// Tells systemd how the start of a node goes on, for `systemctl status`, and when its unit has started.

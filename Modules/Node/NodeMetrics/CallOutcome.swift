@@ -1,5 +1,5 @@
 import Coordinator
-import NodeCore
+import NodeControl
 
 /// How a command of the atomic Redis port, or a call for a table, has ended. The name of a case is its label.
 package enum CallOutcome: Int, CaseIterable, Sendable {

@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 
 /// Something that a ``MetricsRecorder`` counts. The ``MetricCatalogue`` has the name and the meaning of each.
 package enum CountedEvent: Int, CaseIterable, Sendable {

@@ -1,7 +1,7 @@
 /// An entry of the ``MetricCatalogue``: the name and meaning of a metric, and where its values come from.
-public struct Metric: Sendable {
+package struct Metric: Sendable {
     /// The type of a metric, in the terms of Prometheus.
-    public enum Kind: String, Sendable {
+    package enum Kind: String, Sendable {
         /// A number that only grows while the node runs.
         case counter
         /// A number that describes the present.
@@ -11,18 +11,18 @@ public struct Metric: Sendable {
     }
 
     /// The name. That of a counter ends with `_total`.
-    public let name: String
+    package let name: String
     /// The type.
-    public let kind: Kind
+    package let kind: Kind
     /// The meaning, as plain text without quotation marks, backslashes or line breaks.
-    public let help: String
+    package let help: String
     /// The names of the labels.
-    public var labels: [String] = []
+    package var labels: [String] = []
     /// Returns the current series; none if the value is not known.
     let read: @Sendable (MetricSources) -> [Series]
 
     /// The unit with which the name ends, or `nil` if the metric is a number of things, or is 0 or 1.
-    public var unit: String? { ["seconds", "bytes", "ratio"].first { familyName.hasSuffix("_\($0)") } }
+    package var unit: String? { ["seconds", "bytes", "ratio"].first { familyName.hasSuffix("_\($0)") } }
 
     /// The name without the suffix of a counter.
     var familyName: String { kind == .counter ? String(name.dropLast("_total".count)) : name }

@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 
 extension MetricCatalogue {
     static let archive: [Metric] = [

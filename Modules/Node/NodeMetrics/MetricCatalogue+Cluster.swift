@@ -1,7 +1,7 @@
-import NodeCore
+import ClusterMessages
+import NodeControl
 import Ring
 import StateMachines
-import WireFormat
 
 extension MetricCatalogue {
     static let membership: [Metric] = [

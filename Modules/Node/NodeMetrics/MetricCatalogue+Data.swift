@@ -1,9 +1,8 @@
-import AntiEntropy
-import NodeCore
-import Reaping
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import Storage
-import WireFormat
 
 extension MetricCatalogue {
     static let repair: [Metric] = [

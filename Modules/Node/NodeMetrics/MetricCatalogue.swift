@@ -1,8 +1,8 @@
 /// All metrics of a node. The text formats, the metrics for swift-metrics, and the tables in `Metrics.md` are derived
 /// from this list.
-public enum MetricCatalogue {
+package enum MetricCatalogue {
     /// The metrics by subject.
-    public static let sections: [(title: String, metrics: [Metric])] = [
+    package static let sections: [(title: String, metrics: [Metric])] = [
         ("Requests", requests), ("Atomic operations", atomicOperations),
         ("Atomic databases", databases), ("Tables", tables), ("Connections", connections),
         ("Node and membership", membership), ("Sites", sites), ("Gossip", gossip), ("Hints and transfers", transfers),
@@ -11,7 +11,7 @@ public enum MetricCatalogue {
     ]
 
     /// All metrics, in the order of the sections.
-    public static let all = sections.flatMap(\.metrics)
+    package static let all = sections.flatMap(\.metrics)
 
     /// These have the names that Prometheus' own client libraries use.
     private static let process: [Metric] = [

@@ -1,6 +1,7 @@
 import Gossip
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import Storage
 

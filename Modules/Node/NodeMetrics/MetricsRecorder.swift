@@ -1,7 +1,7 @@
+import ClusterMessages
 import CoreMetrics
-import NodeCore
+import NodeControl
 import Synchronization
-import WireFormat
 
 /// The counters and histograms of one node, which its observations add to.
 ///

@@ -1,14 +1,14 @@
 /// The values of all metrics of a node at one time.
-public struct MetricsSnapshot: Sendable {
+package struct MetricsSnapshot: Sendable {
     /// A text format that monitoring systems read.
-    public enum Format: Sendable, CaseIterable {
+    package enum Format: Sendable, CaseIterable {
         /// The text format of Prometheus, version 0.0.4.
         case prometheus
         /// OpenMetrics 1.0.
         case openMetrics
 
         /// The value of `Content-Type` for the format.
-        public var contentType: String {
+        package var contentType: String {
             switch self {
             case .prometheus: "text/plain; version=0.0.4; charset=utf-8"
             case .openMetrics: "application/openmetrics-text; version=1.0.0; charset=utf-8"
@@ -31,7 +31,7 @@ public struct MetricsSnapshot: Sendable {
     }
 
     /// Returns the metrics as text. A metric without series has only its description.
-    public func text(in format: Format) -> String {
+    package func text(in format: Format) -> String {
         var text = ""
         text.reserveCapacity(32 << 10)
         for (metric, series) in families {

@@ -1,12 +1,11 @@
-import AntiEntropy
+import ClusterMessages
 import Gossip
-import NodeCore
-import Reaping
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage
-import WireFormat
 
 /// The state of a node that gauges are read from. Its size does not depend on that of the cluster.
 package struct NodeReadings: Sendable {

@@ -1,5 +1,6 @@
 import Coordinator
-import NodeCore
+import NodeControl
+import NodeRequests
 import StateMachines
 
 /// The clients' requests that a shard has not answered yet, with what their metrics need.

@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 
 /// A combination of the labels of a request. Each has a histogram.
 struct RequestClass: Sendable {

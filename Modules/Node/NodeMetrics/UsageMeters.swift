@@ -1,4 +1,4 @@
-import NodeCore
+import ClusterMessages
 import Synchronization
 
 /// The requests for each atomic database, or for each table. Thread-safe.

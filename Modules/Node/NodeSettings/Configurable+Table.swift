@@ -1,6 +1,6 @@
 extension Configurable {
     /// The table of settings for the documentation, in Markdown.
-    public static var table: String {
+    package static var table: String {
         let rows = settings.map { setting in
             [
                 setting.names.map { "`\($0)`" }.joined(separator: ", "), setting.defaultText.map(escaped) ?? "",

@@ -1,7 +1,7 @@
 extension Configurable {
     /// The configuration as a file that loads as the same configuration. It has a line for each setting, in the order
     /// of ``settings``; a setting without a value is a comment.
-    public var yaml: String {
+    package var yaml: String {
         var lines = [String]()
         for setting in Self.settings where setting.role == .property {
             let texts = setting.texts(in: self)

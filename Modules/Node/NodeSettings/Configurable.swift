@@ -1,5 +1,5 @@
 /// A configuration that is loaded from flags, environment variables and a YAML file.
-public protocol Configurable: Sendable {
+package protocol Configurable: Sendable {
     /// Creates the default configuration.
     init()
 
@@ -25,7 +25,7 @@ extension Configurable {
     ///   - readFile: Returns the text of the file that `--config` or `TOYSTORE_CONFIG` names. It is called at most
     ///     once.
     /// - Throws: The first problem, with its place.
-    public static func load(
+    package static func load(
         arguments: [String: [String]] = [:],
         environment: [String: String] = [:],
         readFile: (_ path: String) throws -> String

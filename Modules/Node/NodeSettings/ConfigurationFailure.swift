@@ -1,14 +1,14 @@
 /// Why settings are invalid: the place of the mistake, and the problem.
 ///
 /// ``description`` is a single line: `node.yaml:3: port: "99999" is not allowed: a number from 1 to 65535`.
-public struct ConfigurationFailure: Error, Hashable, Sendable {
+package struct ConfigurationFailure: Error, Hashable, Sendable {
     /// The place of the mistake.
-    public let origin: SettingOrigin
+    package let origin: SettingOrigin
     /// The problem.
-    public let problem: Problem
+    package let problem: Problem
 
     /// The kinds of problems.
-    public enum Problem: Hashable, Sendable {
+    package enum Problem: Hashable, Sendable {
         /// No setting has this name. `nearest` is the name that was probably meant, as it is written in that source.
         case unknown(nearest: String?)
         /// The value is invalid. `allowed` describes the valid ones.
@@ -32,7 +32,7 @@ public struct ConfigurationFailure: Error, Hashable, Sendable {
 
 extension ConfigurationFailure: CustomStringConvertible {
     /// One line: the place, then the problem.
-    public var description: String { "\(origin): \(problem)" }
+    package var description: String { "\(origin): \(problem)" }
 }
 
 extension ConfigurationFailure.Problem: CustomStringConvertible {
@@ -40,7 +40,7 @@ extension ConfigurationFailure.Problem: CustomStringConvertible {
     private static let quoteLimit = 80
 
     /// The problem without its place.
-    public var description: String {
+    package var description: String {
         switch self {
         case .unknown(let nearest?): "there is no such setting; did you mean \(nearest)?"
         case .unknown(nil): "there is no such setting"

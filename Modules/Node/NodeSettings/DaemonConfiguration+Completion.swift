@@ -7,7 +7,7 @@ import StateMachines
 extension DaemonConfiguration {
     /// Sets the addresses, the name and the data directory that were not given, which depend on the host and the port.
     /// Checks the settings against each other.
-    public mutating func complete(_ given: GivenSettings) throws(ConfigurationFailure) {
+    package mutating func complete(_ given: GivenSettings) throws(ConfigurationFailure) {
         if server.httpPort == nil {
             server.httpPort = try checked(default: server.httpPort(withPort: server.port), of: "http-port", given)
         }

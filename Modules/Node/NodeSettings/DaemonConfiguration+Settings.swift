@@ -1,18 +1,17 @@
 import ClusterSecrets
 import Coordinator
-import NodeCore
+import NodeControl
 import NodeRuntime
 import RequestTracing
 import Ring
 import StateMachines
 import Storage
-import WireFormat
 
 // The settings of a node. Each is declared only here; `Setting` says what is derived from a declaration.
 
 extension DaemonConfiguration: Configurable {
     /// The settings of all sections.
-    public static let settings =
+    package static let settings =
         AddressSettings.settings + ClusterSettings.settings + StorageSettings.settings + RequestSettings.settings
         + ProcessSettings.settings + SecuritySettings.settings
 

@@ -1,12 +1,12 @@
-public import Logging
-public import NodeRuntime
-public import ProcessOutput
-public import StateMachines
+import Logging
+import NodeRuntime
+import ProcessOutput
+import StateMachines
 
 /// The configuration of the process `toystore-node`: that of the node itself, and that of the process.
 ///
 /// ``Configurable/load(arguments:environment:readFile:)`` returns a complete configuration within all limits.
-public struct DaemonConfiguration: Sendable {
+package struct DaemonConfiguration: Sendable {
     /// What the shared Redis port does with a transaction or an `MSET` that has several keys.
     package enum RedisMulti: String, CaseIterable, Sendable {
         /// It refuses them, so all that it accepts is atomic.
@@ -38,13 +38,13 @@ public struct DaemonConfiguration: Sendable {
     }
 
     /// The configuration of the node, which also has the defaults.
-    public var server = ServerConfiguration()
+    package var server = ServerConfiguration()
     /// The origins whose web pages may use the node.
-    public var allowedOrigins: [String] = []
+    package var allowedOrigins: [String] = []
     /// Further host names by which HTTP requests may address the node.
-    public var allowedHosts: [String] = []
+    package var allowedHosts: [String] = []
     /// The address that clients of Redis Cluster are told to use, or `nil` for those of the members.
-    public var advertisedRedisEndpoint: Endpoint?
+    package var advertisedRedisEndpoint: Endpoint?
     /// The name by which clients ask the Sentinel port for the master.
     package var sentinelName: String = "mymaster"
     /// Whether every write of a Redis client is atomic, and every read strict.
@@ -58,12 +58,12 @@ public struct DaemonConfiguration: Sendable {
     /// Where the path of the certificate was given.
     var certificateOrigin: SettingOrigin = .flag("tls-cert")
     /// The lowest level of messages that are logged.
-    public var logLevel = Logger.Level.info
+    package var logLevel = Logger.Level.info
     /// The format of log lines.
-    public var logFormat = LogLine.Format.text
+    package var logFormat = LogLine.Format.text
     /// The OpenTelemetry collector that gets the spans, or `nil` to log them.
-    public var otlpEndpoint: Endpoint?
+    package var otlpEndpoint: Endpoint?
 
     /// Creates the default configuration: a cluster of one on this host.
-    public init() {}
+    package init() {}
 }

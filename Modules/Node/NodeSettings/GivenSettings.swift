@@ -21,13 +21,13 @@ extension SettingLayer {
 ///
 /// Only the strongest source counts for a setting, but the values from all sources are checked. Otherwise, an invalid
 /// value would go unnoticed until the value that overrides it is removed.
-public struct GivenSettings: Sendable {
+package struct GivenSettings: Sendable {
     var layers: [SettingLayer]
     /// The variables that are set to an empty text, which gives no value.
     var emptyVariables: [String] = []
 
     /// The maximum number of values of a repeatable setting.
-    public static let repetitionLimit = 64
+    package static let repetitionLimit = 64
 
     /// Returns the values from the strongest source that has any. If the setting is not repeatable, the last one
     /// counts, so that a script can append a flag to override another.
@@ -67,7 +67,7 @@ public struct GivenSettings: Sendable {
     /// - Parameters:
     ///   - reason: What the contradiction is, and what to do.
     ///   - keys: The settings, the one to change first.
-    public func conflict(_ reason: String, at keys: String...) -> ConfigurationFailure {
+    package func conflict(_ reason: String, at keys: String...) -> ConfigurationFailure {
         let origins = keys.lazy.compactMap { key in layers.lazy.compactMap { $0[key]?.last?.origin }.first }
         return ConfigurationFailure(origin: origins.first ?? .flag(keys.first ?? ""), problem: .conflict(reason))
     }

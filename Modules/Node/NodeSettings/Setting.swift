@@ -3,19 +3,19 @@
 /// Its flag, its key in the configuration file, its environment variable, its help, its error messages, its line in the
 /// printed configuration and its row in the documentation are all derived from the declaration. To add a setting, add a
 /// declaration to the ``Configurable/settings`` of a configuration, and use the property that it sets.
-public struct Setting<Configuration: Configurable>: Sendable {
+package struct Setting<Configuration: Configurable>: Sendable {
     /// The key in the configuration file: `http-port`.
-    public let key: String
+    package let key: String
     /// The effect of the setting in one or two sentences, without the default.
-    public let summary: String
+    package let summary: String
     /// The placeholder for the value in a usage line: `port`.
-    public let valueName: String
+    package let valueName: String
     /// A description of the allowed values, for error messages.
-    public let allowed: String
+    package let allowed: String
     /// The values that a shell suggests.
-    public let completion: SettingCompletion
+    package let completion: SettingCompletion
     /// Whether the setting may be given several times, and then has several values.
-    public let isRepeatable: Bool
+    package let isRepeatable: Bool
 
     /// The usual name, if it is not the key. A printed configuration has the key, so that earlier releases read it.
     private var laterName: String?
@@ -49,7 +49,7 @@ extension Setting {
     ///   - format: The allowed values, and their text form.
     ///   - valueName: The placeholder for the value in a usage line; `nil` for that of the format.
     ///   - summary: The effect of the setting.
-    public init<Value>(
+    package init<Value>(
         _ key: String, _ path: any WritableKeyPath<Configuration, Value> & Sendable, _ format: SettingFormat<Value>,
         valueName: String? = nil, _ summary: String
     ) {
@@ -62,7 +62,7 @@ extension Setting {
     ///
     /// - Parameter defaultText: A description of the default. If it depends on other settings,
     ///   ``Configurable/complete(_:)`` sets it.
-    public init<Value>(
+    package init<Value>(
         _ key: String, _ path: any WritableKeyPath<Configuration, Value?> & Sendable, _ format: SettingFormat<Value>,
         valueName: String? = nil, default defaultText: String, _ summary: String
     ) {
@@ -76,7 +76,7 @@ extension Setting {
     /// a list; in an environment variable, they are separated by commas.
     ///
     /// - Parameter plural: The noun for the values in the message about too many of them.
-    public init<Value>(
+    package init<Value>(
         _ key: String, each path: any WritableKeyPath<Configuration, [Value]> & Sendable,
         _ format: SettingFormat<Value>,
         valueName: String? = nil, plural: String, _ summary: String
@@ -109,7 +109,7 @@ extension Setting {
     }
 
     /// Declares the setting that names the configuration file. It can be a flag or an environment variable.
-    public init(file key: String, _ summary: String) {
+    package init(file key: String, _ summary: String) {
         self.key = key
         self.summary = summary
         valueName = "file"
@@ -126,10 +126,10 @@ extension Setting {
 
 extension Setting {
     /// The flag: `--http-port`.
-    public var flag: String { SettingOrigin.flag(key).description }
+    package var flag: String { SettingOrigin.flag(key).description }
 
     /// The environment variable: `TOYSTORE_HTTP_PORT`.
-    public var variable: String { SettingVariable.variable(of: key) }
+    package var variable: String { SettingVariable.variable(of: key) }
 
     /// The names by which the setting can be given, the usual one first.
     package var names: [String] { (laterName.map { [$0] } ?? []) + [key] + aliases }
@@ -156,7 +156,7 @@ extension Setting {
     }
 
     /// A description of the default, or `nil` if it is empty.
-    public var defaultText: String? {
+    package var defaultText: String? {
         statedDefault ?? texts(in: Configuration()).flatMap { $0.first.flatMap { $0.isEmpty ? nil : $0 } }
     }
 
@@ -179,7 +179,7 @@ extension Setting {
 }
 
 /// The values that a shell suggests for a setting.
-public enum SettingCompletion: Hashable, Sendable {
+package enum SettingCompletion: Hashable, Sendable {
     /// None.
     case none
     /// These words.

@@ -1,11 +1,11 @@
-public import Coordinator
-public import RequestTracing
-public import StateMachines
+import Coordinator
+import RequestTracing
+import StateMachines
 
 /// The allowed values of a setting, and their text form.
 ///
 /// ``parse`` accepts the text that ``print`` returns, and returns the same value.
-public struct SettingFormat<Value: Sendable>: Sendable {
+package struct SettingFormat<Value: Sendable>: Sendable {
     /// The placeholder for the value in a usage line.
     let valueName: String
     /// A description of the allowed values, which follows “is not allowed:” in messages.
@@ -20,7 +20,7 @@ public struct SettingFormat<Value: Sendable>: Sendable {
     let print: @Sendable (Value) -> String
 
     /// Creates a format.
-    public init(
+    package init(
         valueName: String, allowed: String, completion: SettingCompletion = .none,
         parse: @escaping @Sendable (String) -> Value?, print: @escaping @Sendable (Value) -> String
     ) {
@@ -33,7 +33,7 @@ public struct SettingFormat<Value: Sendable>: Sendable {
 
     /// Returns the same format, with a separate message for a value that this build does not support. The allowed
     /// values are added to the message.
-    public func refusing(_ text: String, because reason: String) -> SettingFormat {
+    package func refusing(_ text: String, because reason: String) -> SettingFormat {
         var format = self
         format.refusals[text] = "\(reason), only: \(allowed)"
         return format
@@ -42,7 +42,7 @@ public struct SettingFormat<Value: Sendable>: Sendable {
 
 extension SettingFormat where Value: FixedWidthInteger {
     /// A whole number within limits.
-    public static func number(in limits: ClosedRange<Value>, valueName: String = "number") -> SettingFormat {
+    package static func number(in limits: ClosedRange<Value>, valueName: String = "number") -> SettingFormat {
         SettingFormat(
             valueName: valueName, allowed: "a number from \(limits.lowerBound) to \(limits.upperBound)",
             parse: { SettingText.integer($0, in: limits) }, print: { String($0) })
@@ -51,12 +51,12 @@ extension SettingFormat where Value: FixedWidthInteger {
 
 extension SettingFormat<Int> {
     /// A port. Where 0 is allowed, it means that there is none.
-    public static func port(from least: Int) -> SettingFormat {
+    package static func port(from least: Int) -> SettingFormat {
         number(in: least...Endpoint.portLimit, valueName: "port")
     }
 
     /// A power of two within limits.
-    public static func powerOfTwo(in limits: ClosedRange<Int>) -> SettingFormat {
+    package static func powerOfTwo(in limits: ClosedRange<Int>) -> SettingFormat {
         SettingFormat(
             valueName: "number", allowed: "a power of two from \(limits.lowerBound) to \(limits.upperBound)",
             parse: { SettingText.integer($0, in: limits).flatMap { $0.nonzeroBitCount == 1 ? $0 : nil } },
@@ -64,7 +64,7 @@ extension SettingFormat<Int> {
     }
 
     /// A number of bytes within limits.
-    public static func byteCount(in limits: ClosedRange<Int>) -> SettingFormat {
+    package static func byteCount(in limits: ClosedRange<Int>) -> SettingFormat {
         let (least, most) = (
             ByteCountText.describe(limits.lowerBound), ByteCountText.describe(limits.upperBound)
         )
@@ -77,7 +77,7 @@ extension SettingFormat<Int> {
 
 extension SettingFormat<Duration> {
     /// A duration within limits, in whole milliseconds.
-    public static func duration(in limits: ClosedRange<Duration>) -> SettingFormat {
+    package static func duration(in limits: ClosedRange<Duration>) -> SettingFormat {
         let (least, most) = (DurationText.describe(limits.lowerBound), DurationText.describe(limits.upperBound))
         return SettingFormat(
             valueName: "duration", allowed: "\(least) to \(most), with the unit: ms, s, m, h or d",
@@ -99,7 +99,7 @@ extension SettingFormat {
 
 extension SettingFormat<Bool> {
     /// `on` or `off`.
-    public static let onOrOff = SettingFormat(
+    package static let onOrOff = SettingFormat(
         valueName: "on|off", allowed: "on, off", completion: .words(["on", "off"]),
         parse: { $0 == "on" ? true : $0 == "off" ? false : nil }, print: { $0 ? "on" : "off" })
 
@@ -111,7 +111,7 @@ extension SettingFormat<Bool> {
 
 extension SettingFormat where Value: CaseIterable & RawRepresentable<String> & SendableMetatype {
     /// One of the words of an enumeration.
-    public static var choice: SettingFormat {
+    package static var choice: SettingFormat {
         let words = Value.allCases.map(\.rawValue)
         return SettingFormat(
             valueName: words.joined(separator: "|"), allowed: words.joined(separator: ", "),
@@ -130,12 +130,12 @@ extension SettingFormat<String> {
     }
 
     /// A host, without a port.
-    public static let host = SettingFormat(
+    package static let host = SettingFormat(
         valueName: "host", allowed: "a host name or IP address of 1 to 255 bytes, without brackets or a port",
         accepts: { Endpoint.isHost($0) })
 
     /// A name. It has no spaces, because programs split the line `ready …` at them.
-    public static func name(ofByteCount limits: ClosedRange<Int>) -> SettingFormat {
+    package static func name(ofByteCount limits: ClosedRange<Int>) -> SettingFormat {
         SettingFormat(
             valueName: "name",
             allowed: "\(limits.lowerBound) to \(limits.upperBound) bytes without spaces or control characters",
@@ -146,7 +146,7 @@ extension SettingFormat<String> {
     }
 
     /// The path of a file or a directory.
-    public static func path(_ kind: SettingCompletion) -> SettingFormat {
+    package static func path(_ kind: SettingCompletion) -> SettingFormat {
         SettingFormat(
             valueName: kind == .directory ? "directory" : "file",
             allowed: "a path of 1 to 4096 bytes without control characters", completion: kind,
@@ -159,7 +159,7 @@ extension SettingFormat<String> {
         accepts: { SettingFormat<String>.path(.directory).parse($0) != nil })
 
     /// The origin of web pages, as browsers send it.
-    public static let origin = SettingFormat(
+    package static let origin = SettingFormat(
         valueName: "url", allowed: "http://HOST or https://HOST, with or without :PORT, and without a path",
         accepts: { text in
             let parts = text.split(separator: "/", omittingEmptySubsequences: false)
@@ -171,7 +171,7 @@ extension SettingFormat<String> {
 
 extension SettingFormat<Endpoint> {
     /// The address of a node: its host, and its base port unless that is the default.
-    public static let endpoint = SettingFormat(
+    package static let endpoint = SettingFormat(
         valueName: "host[:port]",
         allowed: "HOST, HOST:PORT or [IPV6]:PORT, with a port from 1 to \(Endpoint.portLimit)",
         parse: { Endpoint($0) }, print: \.description)
@@ -182,7 +182,7 @@ extension SettingFormat<Endpoint> {
         parse: { text in Endpoint(text).flatMap { $0.description == text ? $0 : nil } }, print: \.description)
 
     /// The address of an HTTP server, with its port.
-    public static let httpServer = SettingFormat(
+    package static let httpServer = SettingFormat(
         valueName: "url", allowed: "http://HOST:PORT, without a path",
         parse: { text in Endpoint(String(text.trimmingPrefix("http://"))).flatMap { "http://\($0)" == text ? $0 : nil }
         },
@@ -191,14 +191,14 @@ extension SettingFormat<Endpoint> {
 
 extension SettingFormat<TraceSampling> {
     /// The requests that are traced.
-    public static let sampling = SettingFormat(
+    package static let sampling = SettingFormat(
         valueName: "off|requested|fraction", allowed: "off, requested, or a fraction from 0.0001 to 1",
         completion: .words(["off", "requested"]), parse: { TraceSampling($0) }, print: \.description)
 }
 
 extension SettingFormat<QuorumSize> {
     /// The number of replicas that a request waits for, or a local quorum.
-    public static let quorum: SettingFormat = SettingFormat(
+    package static let quorum: SettingFormat = SettingFormat(
         valueName: "number|quorum|local|all|one",
         allowed: "quorum, local, all, one, or a number from 1 to \(QuorumSize.limit)",
         // Each number has only one text form.

@@ -1,5 +1,5 @@
 /// The place where a setting was given.
-public enum SettingOrigin: Hashable, Sendable {
+package enum SettingOrigin: Hashable, Sendable {
     /// The flag with this key.
     case flag(String)
     /// This environment variable.
@@ -16,7 +16,7 @@ public enum SettingOrigin: Hashable, Sendable {
 
 extension SettingOrigin: CustomStringConvertible {
     /// `--port`, `TOYSTORE_PORT`, `node.yaml:3: port` or `node.yaml`.
-    public var description: String {
+    package var description: String {
         switch self {
         case .flag(let key): "--\(key)"
         case .variable(let variable): variable

@@ -1,10 +1,10 @@
 import Synchronization
-public import Tracing
+import Tracing
 
 /// A span of a ``NodeTracer``. It drops events and links, which the spans of a node do not have.
-public final class NodeSpan: Span {
+package final class NodeSpan: Span {
     /// The context of the span's children.
-    public let context: ServiceContext
+    package let context: ServiceContext
     private let record: Mutex<SpanRecord>
     private let export: @Sendable (SpanRecord) -> Void
 
@@ -15,40 +15,40 @@ public final class NodeSpan: Span {
     }
 
     /// Always `true`.
-    public var isRecording: Bool { true }
+    package var isRecording: Bool { true }
 
     /// The name of the span.
-    public var operationName: String {
+    package var operationName: String {
         get { record.withLock { $0.name } }
         set { record.withLock { $0.name = newValue } }
     }
 
     /// The attributes of the span.
-    public var attributes: SpanAttributes {
+    package var attributes: SpanAttributes {
         get { record.withLock { $0.attributes } }
         set { record.withLock { $0.attributes = newValue } }
     }
 
     /// Records whether the status is an error.
-    public func setStatus(_ status: SpanStatus) {
+    package func setStatus(_ status: SpanStatus) {
         record.withLock { $0.isError = status.code == .error }
     }
 
     /// Sets the status to an error, without the error's text.
-    public func recordError<Instant: TracerInstant>(
+    package func recordError<Instant: TracerInstant>(
         _ error: any Error, attributes: SpanAttributes, at instant: @autoclosure () -> Instant
     ) {
         setStatus(SpanStatus(code: .error))
     }
 
     /// Drops the event.
-    public func addEvent(_ event: SpanEvent) {}
+    package func addEvent(_ event: SpanEvent) {}
 
     /// Drops the link.
-    public func addLink(_ link: SpanLink) {}
+    package func addLink(_ link: SpanLink) {}
 
     /// Ends the span, and exports it.
-    public func end<Instant: TracerInstant>(at instant: @autoclosure () -> Instant) {
+    package func end<Instant: TracerInstant>(at instant: @autoclosure () -> Instant) {
         var finished = record.withLock { $0 }
         // The wall clock may have been set back.
         finished.duration = max(instant().nanosecondsSinceEpoch, finished.start) - finished.start

@@ -1,9 +1,9 @@
 import RequestTracing
-public import Tracing
+import Tracing
 
 /// The tracer of `toystore-node`: it propagates W3C Trace Context, records every span that it starts, and passes each
 /// finished one to a closure. `RequestTracer` decides which requests get spans.
-public struct NodeTracer: Tracer {
+package struct NodeTracer: Tracer {
     /// The span of a context, the `tracestate` of its trace, which is passed on unchanged, and whether the span is one
     /// of another process.
     private enum Key: ServiceContextKey {
@@ -13,12 +13,12 @@ public struct NodeTracer: Tracer {
     private let export: @Sendable (SpanRecord) -> Void
 
     /// Creates a tracer. `export` is called on the thread that ends a span, so it must not block.
-    public init(export: @escaping @Sendable (SpanRecord) -> Void) {
+    package init(export: @escaping @Sendable (SpanRecord) -> Void) {
         self.export = export
     }
 
     /// Starts a child of the context's span, or the first span of a new trace.
-    public func startSpan<Instant: TracerInstant>(
+    package func startSpan<Instant: TracerInstant>(
         _ operationName: String, context: @autoclosure () -> ServiceContext, ofKind kind: SpanKind,
         at instant: @autoclosure () -> Instant, function: String, file fileID: String, line: UInt
     ) -> NodeSpan {
@@ -35,7 +35,7 @@ public struct NodeTracer: Tracer {
     }
 
     /// Reads `traceparent` and `tracestate`. Ignores both if the first is not valid.
-    public func extract<Carrier, Extract: Extractor>(
+    package func extract<Carrier, Extract: Extractor>(
         _ carrier: Carrier, into context: inout ServiceContext, using extractor: Extract
     ) where Extract.Carrier == Carrier {
         guard let text = extractor.extract(key: TraceParent.fieldName, from: carrier), let parent = TraceParent(text)
@@ -44,7 +44,7 @@ public struct NodeTracer: Tracer {
     }
 
     /// Writes `traceparent`, and `tracestate` if the trace has one.
-    public func inject<Carrier, Inject: Injector>(
+    package func inject<Carrier, Inject: Injector>(
         _ context: ServiceContext, into carrier: inout Carrier, using injector: Inject
     ) where Inject.Carrier == Carrier {
         guard let (span, state, _) = context[Key.self] else { return }
@@ -55,5 +55,5 @@ public struct NodeTracer: Tracer {
     }
 
     /// Does nothing, because the tracer does not keep finished spans.
-    public func forceFlush() {}
+    package func forceFlush() {}
 }

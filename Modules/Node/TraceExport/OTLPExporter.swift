@@ -1,14 +1,14 @@
 import HTTPPosting
-public import Logging
-public import ServiceLifecycle
-public import StateMachines
+import Logging
+import ServiceLifecycle
+import StateMachines
 import Synchronization
 
 /// Sends spans to an OpenTelemetry collector once a second, as JSON over HTTP.
 ///
 /// Tracing must never hold up a node, so spans are lost if the queue is full or if the collector does not take them.
 /// The exporter logs when that begins, and when it ends.
-public final class OTLPExporter: Service {
+package final class OTLPExporter: Service {
     /// The most spans that wait to be sent.
     static let queueLimit = 8192
 
@@ -19,7 +19,7 @@ public final class OTLPExporter: Service {
     private let queue = Mutex<(spans: [SpanRecord], lostCount: Int)>(([], 0))
 
     /// Creates the exporter of a node. It posts to the path `/v1/traces` of `collector` while ``run()`` runs.
-    public init(to collector: Endpoint, node: String, cluster: String, logger: Logger) {
+    package init(to collector: Endpoint, node: String, cluster: String, logger: Logger) {
         self.collector = collector
         self.node = node
         self.cluster = cluster
@@ -27,7 +27,7 @@ public final class OTLPExporter: Service {
     }
 
     /// Queues a span. Never blocks.
-    public func add(_ span: SpanRecord) {
+    package func add(_ span: SpanRecord) {
         queue.withLock { queue in
             if queue.spans.count < Self.queueLimit {
                 queue.spans.append(span)
@@ -38,7 +38,7 @@ public final class OTLPExporter: Service {
     }
 
     /// Sends spans until the task is cancelled or a graceful shutdown begins, and then sends the last ones.
-    public func run() async {
+    package func run() async {
         var isLosing = false
         var isLast = false
         while !isLast {

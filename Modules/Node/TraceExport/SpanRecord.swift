@@ -1,9 +1,9 @@
-public import Logging
+import Logging
 import RequestTracing
 import Tracing
 
 /// A finished span.
-public struct SpanRecord: Sendable {
+package struct SpanRecord: Sendable {
     var name: String
     var kind: SpanKind
     var traceID: String
@@ -24,7 +24,7 @@ public struct SpanRecord: Sendable {
 
     /// Logs the span as one line. Its message is the span's name, and its fields are `trace_id`, `span_id`, `kind`,
     /// `duration_ms` and `outcome`, and `parent_id`, `peer` and `missing` if the span has them.
-    public func log(to logger: Logger, level: Logger.Level) {
+    package func log(to logger: Logger, level: Logger.Level) {
         logger.log(level: level, "\(name)", metadata: fields)
     }
 

@@ -1,11 +1,11 @@
-public import Logging
+import Logging
 
 /// A log handler that writes each event as a line to a ``LineOutput``.
-public struct LineLogHandler: LogHandler {
+package struct LineLogHandler: LogHandler {
     /// The metadata of every line of the logger.
-    public var metadata: Logger.Metadata = [:]
+    package var metadata: Logger.Metadata = [:]
     /// The lowest level that is written.
-    public var logLevel: Logger.Level
+    package var logLevel: Logger.Level
     /// Whether each line begins with its priority, as systemd's journal reads it (sd-daemon(3)).
     package var marksPriority: Bool = false
     private let node: String
@@ -13,7 +13,7 @@ public struct LineLogHandler: LogHandler {
     private let output: LineOutput
 
     /// Creates a handler for the events of a node or a program.
-    public init(node: String, level: Logger.Level, format: LogLine.Format, output: LineOutput) {
+    package init(node: String, level: Logger.Level, format: LogLine.Format, output: LineOutput) {
         self.node = node
         logLevel = level
         self.format = format
@@ -21,13 +21,13 @@ public struct LineLogHandler: LogHandler {
     }
 
     /// One value of the logger's metadata.
-    public subscript(metadataKey key: String) -> Logger.Metadata.Value? {
+    package subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
         set { metadata[key] = newValue }
     }
 
     /// Writes an event. Never blocks.
-    public func log(event: LogEvent) {
+    package func log(event: LogEvent) {
         var fields = event.metadata.map { metadata.merging($0) { $1 } } ?? metadata
         if let error = event.error {
             fields["error"] = "\(error)"
@@ -55,7 +55,7 @@ extension Logger.Level {
 
 extension LineOutput {
     /// Returns an output for log lines. If lines are lost, it logs their number.
-    public static func log(
+    package static func log(
         to descriptor: OutputDescriptor = .standardError, of node: String, as format: LogLine.Format
     ) -> LineOutput {
         LineOutput(descriptor) { count, obstacle in

@@ -7,9 +7,9 @@ import Synchronization
 /// Lines are queued while the descriptor cannot be written or its reader has stalled. If the queue is full, further
 /// lines are lost; a line with their number and the reason takes their place as soon as there is room. A failed write
 /// is repeated every second from the byte at which it failed, so that only whole lines are written.
-public final class LineOutput: Sendable {
+package final class LineOutput: Sendable {
     /// Why lines are still queued.
-    public enum Obstacle: Hashable, Sendable {
+    package enum Obstacle: Hashable, Sendable {
         /// The last write failed and will be repeated.
         case failed(OutputFailure)
         /// A write blocks.
@@ -17,7 +17,7 @@ public final class LineOutput: Sendable {
     }
 
     /// The default limit of queued bytes: 1 MiB.
-    public static let standardByteLimit = 1 << 20
+    package static let standardByteLimit = 1 << 20
     private static let lineLimit = 1 << 16
     private static let retryInterval = DispatchTimeInterval.seconds(1)
 
@@ -56,7 +56,7 @@ public final class LineOutput: Sendable {
     ///   - descriptor: Where the lines go.
     ///   - byteLimit: The most bytes that are queued. A longer line is accepted only if the queue is empty.
     ///   - lossLine: Returns the line that takes the place of lost ones, with a newline at its end.
-    public init(
+    package init(
         _ descriptor: OutputDescriptor, byteLimit: Int = LineOutput.standardByteLimit,
         lossLine: @escaping @Sendable (_ count: Int, _ obstacle: Obstacle) -> [UInt8]
     ) {
@@ -66,12 +66,12 @@ public final class LineOutput: Sendable {
     }
 
     /// Why lines are still queued, or `nil` if everything is written.
-    public var obstacle: Obstacle? {
+    package var obstacle: Obstacle? {
         state.withLock { $0.isWriting ? $0.obstacle : nil }
     }
 
     /// Queues a line, which must end with a newline. Never blocks.
-    public func write(_ line: [UInt8]) {
+    package func write(_ line: [UInt8]) {
         let isFirst = state.withLock { state -> Bool in
             guard noteLoss(in: &state), enqueue(line, in: &state) else {
                 if state.lostCount == 0 {
@@ -90,7 +90,7 @@ public final class LineOutput: Sendable {
 
     /// Waits until the queued lines are written, but not longer than `limit`, and not if a write fails. Blocks the
     /// calling thread, so it is meant for the end of a process.
-    public func flush(within limit: Duration) {
+    package func flush(within limit: Duration) {
         let end = DispatchSemaphore(value: 0)
         thread.async {
             self.writeAll()
@@ -164,7 +164,7 @@ public final class LineOutput: Sendable {
 
 extension LineOutput.Obstacle: CustomStringConvertible {
     /// The reason, without a full stop: `No space left on device`.
-    public var description: String {
+    package var description: String {
         switch self {
         case .failed(let failure): failure.description
         case .blocked: "its reader has stalled"

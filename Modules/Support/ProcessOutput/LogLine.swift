@@ -1,11 +1,11 @@
 import Glibc
 import JSONText
-public import Logging
+import Logging
 
 /// A line of a log, as text or as a JSON object.
-public struct LogLine: Sendable {
+package struct LogLine: Sendable {
     /// The format of a line.
-    public enum Format: String, CaseIterable, Sendable {
+    package enum Format: String, CaseIterable, Sendable {
         /// `2026-12-18T09:30:00.250Z warning n1 [NodeRuntime] member unreachable member=n2`.
         case text
         /// An object with `time` (RFC 3339), `level`, `node`, `module`, `message`, and a field for each value of the
@@ -23,7 +23,7 @@ public struct LogLine: Sendable {
     let metadata: Logger.Metadata
 
     /// Creates a line with the current time.
-    public init(
+    package init(
         level: Logger.Level, node: String, module: String, message: String, metadata: Logger.Metadata = [:]
     ) {
         var time = timespec()
@@ -43,7 +43,7 @@ public struct LogLine: Sendable {
     }
 
     /// Returns the line with a newline at its end, and no other in it.
-    public func bytes(as format: Format) -> [UInt8] {
+    package func bytes(as format: Format) -> [UInt8] {
         switch format {
         case .text: Array(text.utf8)
         case .json: json

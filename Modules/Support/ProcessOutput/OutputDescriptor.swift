@@ -1,29 +1,29 @@
 import Glibc
 
 /// A file descriptor that a program writes to. Any write may fail.
-public struct OutputDescriptor: Hashable, Sendable {
+package struct OutputDescriptor: Hashable, Sendable {
     /// The number of the descriptor.
-    public let number: Int32
+    package let number: Int32
 
     /// Creates a descriptor from its number.
-    public init(number: Int32) {
+    package init(number: Int32) {
         self.number = number
     }
 
     /// Standard output, for results.
-    public static let standardOutput = OutputDescriptor(number: STDOUT_FILENO)
+    package static let standardOutput = OutputDescriptor(number: STDOUT_FILENO)
     /// Standard error, for log lines, progress and errors.
-    public static let standardError = OutputDescriptor(number: STDERR_FILENO)
+    package static let standardError = OutputDescriptor(number: STDERR_FILENO)
 
     /// Whether it is a terminal.
-    public var isTerminal: Bool { isatty(number) == 1 }
+    package var isTerminal: Bool { isatty(number) == 1 }
 
     /// Prepares the standard descriptors for failures. This must be the first call of a program.
     ///
     /// If a standard descriptor is closed at the start, it is replaced by one that fails every use. Otherwise the next
     /// file or socket would get its number, and output would be written there. A file that reaches its size limit fails
     /// the write instead of ending the process.
-    public static func prepareStandardDescriptors() {
+    package static func prepareStandardDescriptors() {
         signal(SIGXFSZ, SIG_IGN)
         // The parent process may have ignored the signal, but a program that writes a result must end
         // when its reader has gone.
@@ -37,14 +37,14 @@ public struct OutputDescriptor: Hashable, Sendable {
 
     /// Makes writes to a pipe or a socket without a reader fail instead of ending the process. For
     /// programs that must go on.
-    public static func ignoreClosedPipes() {
+    package static func ignoreClosedPipes() {
         signal(SIGPIPE, SIG_IGN)
     }
 
     /// Writes all bytes, and blocks until that is done or fails. Returns how many were written, and the
     /// failure if there is one.
     @discardableResult
-    public func write(_ bytes: UnsafeRawBufferPointer) -> (count: Int, failure: OutputFailure?) {
+    package func write(_ bytes: UnsafeRawBufferPointer) -> (count: Int, failure: OutputFailure?) {
         var rest = bytes[...]
         while !rest.isEmpty {
             let count = Glibc.write(number, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
@@ -63,7 +63,7 @@ public struct OutputDescriptor: Hashable, Sendable {
 
     /// Writes a string in UTF-8, and blocks until that is done or fails. Returns the failure if there is one.
     @discardableResult
-    public func write(_ text: String) -> OutputFailure? {
+    package func write(_ text: String) -> OutputFailure? {
         var text = text
         return text.withUTF8 { write(UnsafeRawBufferPointer($0)).failure }
     }

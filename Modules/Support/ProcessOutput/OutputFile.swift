@@ -1,18 +1,18 @@
 import Glibc
 
 /// An output file that is either written completely or left as it was.
-public struct OutputFile: Sendable {
+package struct OutputFile: Sendable {
     /// The path of the file.
-    public let path: String
+    package let path: String
 
     /// Creates an output file with a path.
-    public init(path: String) {
+    package init(path: String) {
         self.path = path
     }
 
     /// Writes the file, and returns the failure if there is one. The text replaces an older file only once it is
     /// complete. A device, a pipe, or a file in a directory that is not writable is written in place instead.
-    public func write(_ text: String) -> OutputFailure? {
+    package func write(_ text: String) -> OutputFailure? {
         guard !path.isEmpty else { return OutputFailure(code: ENOENT) }
         guard let partial else { return Self.write(text, to: path, flags: O_WRONLY | O_TRUNC) }
         if let failure = Self.write(text, to: partial, flags: O_WRONLY | O_CREAT | O_TRUNC) {
@@ -24,7 +24,7 @@ public struct OutputFile: Sendable {
 
     /// Returns the failure that ``write(_:)`` would have, as far as it can be known, so that a run of hours does not
     /// end with it. Leaves nothing behind.
-    public func check() -> OutputFailure? {
+    package func check() -> OutputFailure? {
         guard !path.isEmpty else { return OutputFailure(code: ENOENT) }
         let isDirect = partial == nil
         let file = open(partial ?? path, O_WRONLY | O_CLOEXEC | O_NONBLOCK | (isDirect ? 0 : O_CREAT), 0o666)

@@ -2,11 +2,11 @@
 @preconcurrency import Glibc
 
 /// Ends a program whose output is its result. The exit code is chosen after the last byte has been written.
-public enum ProgramEnd {
+package enum ProgramEnd {
     /// The exit code if not all of the output could be written: 4.
-    public static let unwrittenCode: Int32 = 4
+    package static let unwrittenCode: Int32 = 4
     /// The exit code if the reader of the output has gone, as `head` does: 141, as for a program that SIGPIPE ends.
-    public static let unreadCode: Int32 = 128 + SIGPIPE
+    package static let unreadCode: Int32 = 128 + SIGPIPE
 
     /// Ends the process.
     ///
@@ -14,7 +14,7 @@ public enum ProgramEnd {
     ///   - code: The exit code, unless it is 0 and not all of the output could be written.
     ///   - message: The last message. It goes to standard output if the code is 0, and otherwise to standard error.
     ///   - program: The program's name, with which error messages begin.
-    public static func exit(_ code: Int32, saying message: String = "", of program: String) -> Never {
+    package static func exit(_ code: Int32, saying message: String = "", of program: String) -> Never {
         if !message.isEmpty {
             if code == 0 {
                 print(message)

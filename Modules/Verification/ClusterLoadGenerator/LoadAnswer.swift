@@ -2,8 +2,8 @@ import Causality
 import Coordinator
 import KeyQueries
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// The response to a request of a load.
 package enum LoadAnswer {

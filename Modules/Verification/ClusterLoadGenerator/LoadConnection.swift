@@ -2,8 +2,8 @@ import Coordinator
 import Logging
 import NIOCore
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// One connection of the generator, with its requests in flight by request ID.
 final class LoadConnection: RPCConnectionDelegate {

@@ -1,6 +1,6 @@
+import ClusterMessages
 import RPC
 import StateMachines
-import WireFormat
 
 /// The connections of one event loop, and the choice among them.
 struct LoadConnections {

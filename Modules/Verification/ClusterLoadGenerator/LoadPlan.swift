@@ -1,7 +1,7 @@
+import ClusterMessages
 import Coordinator
 import RPC
 import StateMachines
-import WireFormat
 
 /// A plan for a load test: the requests, their pace and their targets.
 package struct LoadPlan: Sendable {

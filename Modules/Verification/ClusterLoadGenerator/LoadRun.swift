@@ -1,9 +1,10 @@
+import ClusterMessages
 import Logging
 import NIOCore
 import NIOPosix
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// A load generator with its connections: runs a plan, and returns the results.
 ///

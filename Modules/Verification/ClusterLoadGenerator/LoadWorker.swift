@@ -4,7 +4,6 @@ import Logging
 import NIOCore
 import RPC
 import StateMachines
-import WireFormat
 
 /// The generator's part on one event loop: its connections, its share of the schedule and its tally.
 ///

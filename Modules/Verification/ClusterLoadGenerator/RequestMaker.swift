@@ -2,7 +2,6 @@ import Causality
 import Coordinator
 import KeyQueries
 import StateMachines
-import WireFormat
 
 /// A request of a load, with what its response is judged by.
 package struct LoadRequest: Sendable {

@@ -1,6 +1,6 @@
 import Coordinator
 import Histories
-import Reaping
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -2,23 +2,23 @@ import Histories
 import StateMachines
 
 /// The options of a run: the seed, and what is not drawn from the seed.
-public struct RunOptions: Sendable {
+package struct RunOptions: Sendable {
     /// The seed of all random choices.
-    public var seed: UInt64
+    package var seed: UInt64
     /// The number of nodes at the beginning, 1 to 12.
-    public var nodes = 5
+    package var nodes = 5
     /// The simulated seconds with faults. Then the run continues until the cluster is at rest.
-    public var seconds = 60
+    package var seconds = 60
     /// The classes of faults that the seed can choose.
-    public var faults = FaultKind.allCases
+    package var faults = FaultKind.allCases
     /// Whether all these classes are on, as far as they go together. If not, the seed chooses some of them.
-    public var areFaultsFixed = false
+    package var areFaultsFixed = false
     /// Whether nodes reap tombstones. Without that, a run also has neither drills nor very late messages.
-    public var isReaping = true
+    package var isReaping = true
     /// Whether a further client lists keys. Its requests change the course of a run, so seeds do not draw this.
-    public var isListing = false
+    package var isListing = false
     /// Whether further clients send atomic operations. Like ``isListing``, seeds do not draw this.
-    public var isAtomic = false
+    package var isAtomic = false
     /// Whether further clients list keys in their order and read feeds. Seeds do not draw this either.
     package var hasFeeds: Bool = false
     /// Whether further clients use groups. It counts only together with ``isAtomic``.
@@ -38,14 +38,14 @@ public struct RunOptions: Sendable {
     package var sites: Int?
     /// The length in days of one more partition, in the middle of the faults; 0 for none. Requests and other faults
     /// pause, except during its first and last 30 seconds.
-    public var partitionDays = 0
+    package var partitionDays = 0
     /// The faults and the turns of clients that are left out.
-    public var omissions = Omissions()
+    package var omissions = Omissions()
     /// Receives a line of text for each event.
-    public var tracer: (@Sendable (String) -> Void)?
+    package var tracer: (@Sendable (String) -> Void)?
 
     /// Creates the default options for a seed.
-    public init(seed: UInt64) {
+    package init(seed: UInt64) {
         self.seed = seed
     }
 
@@ -59,10 +59,10 @@ public struct RunOptions: Sendable {
 
     /// The command that repeats the run. It cannot express fewer than three ``nodes``, or ``faults`` that are
     /// restricted but not fixed.
-    public var command: String { "toystore-sim run \(arguments)" }
+    package var command: String { "toystore-sim run \(arguments)" }
 
     /// The arguments of that command.
-    public var arguments: String {
+    package var arguments: String {
         var command = "--seed \(seed) --nodes \(nodes) --seconds \(seconds)"
         if areFaultsFixed {
             command += faults.isEmpty ? " --faults none" : " --faults \(faults.map(\.rawValue).joined(separator: ","))"
@@ -111,26 +111,26 @@ public struct RunOptions: Sendable {
 }
 
 /// The result of a run.
-public struct RunOutcome: Sendable {
+package struct RunOutcome: Sendable {
     /// The options of the run.
-    public let options: RunOptions
+    package let options: RunOptions
     /// The faults of the run, with their rates.
-    public let faults: FaultOptions
+    package let faults: FaultOptions
     /// The first rule that was broken, if any.
-    public let violation: Violation?
+    package let violation: Violation?
     /// The simulated seconds, including the time to come to rest.
-    public let seconds: Double
+    package let seconds: Double
     /// The number of events that nodes have handled.
-    public let events: Int
+    package let events: Int
     /// A hash of all events in order. The same options give the same hash, in every build of the same sources and every
     /// process.
-    public let traceHash: UInt64
+    package let traceHash: UInt64
     /// The number of requests that clients have sent.
-    public let operations: Int
+    package let operations: Int
     /// The number of faults of each class and of turns of each client, including those that were left out.
-    public let parts: [(source: Omissions.Source, count: Int)]
+    package let parts: [(source: Omissions.Source, count: Int)]
     /// How often each coverage mark was hit.
-    public let marks: Marks
+    package let marks: Marks
     /// The drill in which the violation was found, if not in the run itself.
     var failedDrill: String?
     /// The checks and drills that not every run has, as far as this one has begun them.

@@ -3,11 +3,11 @@ import Consensus
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The clients of atomic operations, in runs with ``RunOptions/isAtomic``, and their way into the world.
 final class AtomicClients: ClusterUnderTest {

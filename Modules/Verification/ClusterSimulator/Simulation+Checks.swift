@@ -2,12 +2,11 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import ReplicaHandoff
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The checks during and after a run.
 extension Simulation {

@@ -1,9 +1,8 @@
-import AntiEntropy
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import Reaping
+import NodeControl
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

@@ -1,11 +1,10 @@
 import Coordinator
 import Histories
-import NodeCore
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualTime
-import WireFormat
 
 /// The event loop of a run.
 extension Simulation {

@@ -1,8 +1,8 @@
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
 import Ring
+import SimulatedNode
 import StateMachines
 
 /// The client that lists keys, in runs with ``RunOptions/isListing``.

@@ -1,13 +1,12 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The checks and the phases of a run that test reaping.
 extension Simulation {

@@ -1,13 +1,13 @@
-import AntiEntropy
 import Causality
 import Hashing
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import RPCFraming
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The phases of a run that test anti-entropy.
 extension Simulation {

@@ -2,18 +2,16 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
 import Ring
 import StateMachines
 import Storage
-import WireFormat
 
 /// A simulated run: a cluster starts, clients use it while faults happen, the faults end, and the result is checked.
 ///
 /// ``run()`` has its steps in order, and the page of the module describes them.
 ///
 /// A run is deterministic: the same options give the same result and trace hash, in every build and process.
-public final class Simulation {
+package final class Simulation {
     let options: RunOptions
     let world: World
     let clientSide: ClientSide
@@ -56,7 +54,7 @@ public final class Simulation {
     static let recoveryTime: Int64 = 20 * FaultInjector.second
 
     /// Creates a run.
-    public convenience init(_ options: RunOptions) {
+    package convenience init(_ options: RunOptions) {
         self.init(options) { _ in }
     }
 
@@ -108,7 +106,7 @@ public final class Simulation {
     }
 
     /// Runs until the end, or until a rule is broken.
-    public func run() -> RunOutcome {
+    package func run() -> RunOutcome {
         var violation: Violation?
         do throws(Violation) {
             // The numbers are those of the steps on the module's page.

@@ -5,24 +5,24 @@ import Storage
 ///
 /// This is a depth-first search over ``ModelState``. A production node runs each event in each of its states once;
 /// after that the result is looked up.
-public struct Exploration: Sendable {
+package struct Exploration: Sendable {
     /// Which events may happen, in addition to the clients' requests. The more there are, the more states there are.
-    public struct Options: Hashable, Sendable {
+    package struct Options: Hashable, Sendable {
         /// How many frames may arrive in any order, 0 to 200. The frames after these arrive in one fixed order.
-        public var deliveries = 8
+        package var deliveries = 8
         /// How many power cuts there may be; a node then loses what it had not synced. At most 3, as for all faults
         /// below.
-        public var crashes = 1
+        package var crashes = 1
         /// How many power cuts there may be after which a node has lost all of its objects.
-        public var amnesias = 0
+        package var amnesias = 0
         /// How often a node may be cut off from both others.
-        public var partitions = 0
+        package var partitions = 0
         /// How often time may pass until coordinators ask fallbacks in place of owners that have not answered.
-        public var fallbackTimeouts = 0
+        package var fallbackTimeouts = 0
         /// The search stops after this many states; each takes up to 45 bytes.
-        public var stateLimit = 100_000_000
+        package var stateLimit = 100_000_000
         /// The number of threads. The states found do not depend on it, but the first counterexample may.
-        public var jobs = 1
+        package var jobs = 1
         /// Whether states of a node that differ only in how they were reached count as different. A test uses this, in
         /// small models, to show that merging them loses nothing.
         package var distinguishesPasts = false
@@ -31,7 +31,7 @@ public struct Exploration: Sendable {
         package var remembersEpochs = true
 
         /// Eight deliveries and one power cut.
-        public init() {}
+        package init() {}
 
         var budget: Budget {
             func faults(_ count: Int) -> UInt8 { UInt8(min(max(count, 0), Budget.faultLimit)) }
@@ -42,23 +42,23 @@ public struct Exploration: Sendable {
     }
 
     /// The result of a search, or of a part of it.
-    public struct Result: Hashable, Sendable {
+    package struct Result: Hashable, Sendable {
         /// Different states found.
-        public var states = 0
+        package var states = 0
         /// Transitions tried.
-        public var transitions = 0
+        package var transitions = 0
         /// Different final states checked: nothing is in flight, and every host has committed.
-        public var finalStates = 0
+        package var finalStates = 0
         /// Different states of single nodes.
-        public var nodeStates = 0
+        package var nodeStates = 0
         /// Events that production nodes have handled. All others were looked up.
-        public var nodeEvents = 0
+        package var nodeEvents = 0
         /// Different histories that the clients can see.
-        public var histories = 0
+        package var histories = 0
         /// Whether the search stopped at its limit of states.
-        public var isTruncated = false
+        package var isTruncated = false
         /// What went wrong, then the transitions that lead there, one to a line; `nil` if nothing did.
-        public var counterexample: String?
+        package var counterexample: String?
 
         /// Adds the counts of one job. What the jobs share is counted at the end.
         mutating func add(_ part: Result) {
@@ -75,10 +75,10 @@ public struct Exploration: Sendable {
     private let steps: [[ModelClient.Step]]
 
     /// The names of the scenarios. A scenario says what the two clients do, and at which nodes.
-    public static let scenarios = ["writes", "read-write", "delete"]
+    package static let scenarios = ["writes", "read-write", "delete"]
 
     /// Creates a search of one of the ``scenarios``; `nil` for any other name.
-    public init?(_ scenario: String, _ options: Options = Options()) {
+    package init?(_ scenario: String, _ options: Options = Options()) {
         self.options = options
         switch scenario {
         case "writes": steps = [[.write(at: 0), .write(at: 1)], [.write(at: 2)]]
@@ -89,7 +89,7 @@ public struct Exploration: Sendable {
     }
 
     /// Visits every state; calls `progress` every ten seconds with the counts so far.
-    public func run(progress: @escaping @Sendable (Result) -> Void = { _ in }) async throws -> Result {
+    package func run(progress: @escaping @Sendable (Result) -> Void = { _ in }) async throws -> Result {
         let table = try StateTable(
             distinguishesPasts: options.distinguishesPasts, remembersEpochs: options.remembersEpochs)
         let visited = VisitedStates()

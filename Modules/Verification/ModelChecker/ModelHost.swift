@@ -1,11 +1,13 @@
 import Coordinator
 import Hashing
-import NodeCore
+import NodeControl
+import NodeRequests
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 /// A production node with the log engine on a virtual disk, and the connections to its peers.
 ///

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
-import NodeCore
+import NodeRequests
+import SimulatedNode
 import StateMachines
 import Storage
 

@@ -1,11 +1,11 @@
-public import HeapModule
+import HeapModule
 
 /// The events of a simulation, in the order of their times. Events with the same time stay in the order in which they
 /// were inserted, so that a run can be replayed.
 ///
 /// Inserting and removing an event take O(log n). Events cannot be cancelled: their receivers recognize obsolete ones,
 /// for example by the number of times that they have started.
-public struct Schedule<Time: Comparable, Event> {
+@usableFromInline package struct Schedule<Time: Comparable, Event> {
     /// Events can be large, so they stay in a table of slots, and the heap has small entries.
     @usableFromInline
     struct Entry: Comparable {
@@ -33,19 +33,19 @@ public struct Schedule<Time: Comparable, Event> {
 
     /// Creates an empty schedule.
     @inlinable
-    public init() {}
+    package init() {}
 
     /// The number of scheduled events.
     @inlinable
-    public var count: Int { heap.count }
+    package var count: Int { heap.count }
 
     /// When the next event is due, or `nil` if there is none.
     @inlinable
-    public var nextTime: Time? { heap.min?.time }
+    package var nextTime: Time? { heap.min?.time }
 
     /// Schedules an event, after those that have the same time.
     @inlinable
-    public mutating func insert(_ event: consuming Event, at time: Time) {
+    package mutating func insert(_ event: consuming Event, at time: Time) {
         let slot: Int32
         if let unused = free.popLast() {
             slot = unused
@@ -60,7 +60,7 @@ public struct Schedule<Time: Comparable, Event> {
 
     /// Removes and returns the next event if it is due by `end`.
     @inlinable
-    public mutating func popFirst(until end: Time) -> (time: Time, event: Event)? {
+    package mutating func popFirst(until end: Time) -> (time: Time, event: Event)? {
         guard let first = heap.min, first.time <= end else { return nil }
         heap.removeMin()
         let index = Int(first.slot)

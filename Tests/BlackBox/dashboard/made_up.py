@@ -12,7 +12,7 @@ from datetime import datetime, timezone
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parents[3] / "Modules/Interfaces/NodeDashboard/Page"
+PAGE = Path(__file__).resolve().parents[3] / "Modules/Interfaces/NodeHTTPAPI/Dashboard/Page"
 PARTITIONS = 1024
 INTERVAL = 2
 HOSTILE_NAME = "<img src=x onerror=alert(1)>" + "x" * 100

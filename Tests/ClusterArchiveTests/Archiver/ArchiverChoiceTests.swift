@@ -1,8 +1,8 @@
 import Causality
+import ClusterMessages
 import GroupSnapshots
 import IdealComponents
 import KeyQueries
-import NodeCore
 import Ring
 import StateMachines
 import TableItems

@@ -6,7 +6,7 @@ import TableItems
 import Testing
 
 @testable import ClusterArchive
-@testable import TableBackups
+@testable import Standby
 
 @Suite struct LogbookTests {
     /// Expects the bytes of a value, in which `#n` is a word of 8 bytes, and that no part of them decodes.

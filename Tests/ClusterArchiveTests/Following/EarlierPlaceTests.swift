@@ -6,7 +6,6 @@ import Testing
 
 @testable import ClusterArchive
 @testable import Standby
-@testable import StandbyFollowing
 
 /// The place of an archive goes back under a standby, and gives the numbers of its points to others.
 @Suite struct EarlierPlaceTests {

@@ -7,7 +7,6 @@ import Testing
 
 @testable import ClusterArchive
 @testable import Standby
-@testable import StandbyFollowing
 
 extension SecondSite {
     /// Returns a site whose archive has one point, with the rows `a` to `e` in a part of each kind.

@@ -4,7 +4,6 @@ import Testing
 
 @testable import ClusterArchive
 @testable import Standby
-@testable import StandbyFollowing
 
 @Suite struct PromotionTests {
     private let site: SecondSite

@@ -9,7 +9,6 @@ import TableItems
 
 @testable import ClusterArchive
 @testable import Standby
-@testable import StandbyFollowing
 @testable import TableEngine
 
 /// An ``IdealStandby`` behind a network, and the commands that work on it.

@@ -5,7 +5,7 @@ import GroupSnapshots
 import IdealComponents
 import KeyQueries
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import RowGroups
 import StateMachines

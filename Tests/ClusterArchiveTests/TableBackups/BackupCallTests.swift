@@ -9,7 +9,7 @@ import TableEngine
 import Testing
 
 @testable import ClusterArchive
-@testable import TableBackups
+@testable import Standby
 
 @Suite struct BackupCallTests {
     private let client: BackupClient

@@ -8,7 +8,7 @@ import TableEngine
 import Testing
 
 @testable import ClusterArchive
-@testable import TableBackups
+@testable import Standby
 
 /// Calls DynamoDB's operations at an ideal cluster whose table `orders` has three items. Its JSON has single quotes.
 final class BackupClient: TableBackupPort {

@@ -10,7 +10,7 @@ import TableEngine
 import Testing
 
 @testable import ClusterArchive
-@testable import TableBackups
+@testable import Standby
 
 @Suite struct RestoreCallTests {
     private let client: BackupClient

@@ -1,11 +1,10 @@
 import Causality
 import Consensus
 import Coordinator
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct AtomicMessageTests {
     private static let (key, value) = (ByteBuffer(string: "k"), ByteBuffer(string: "v"))

@@ -1,9 +1,9 @@
 import Causality
-import ReplicaHandoff
 import StateMachines
 import Testing
 
-@testable import WireFormat
+@testable import ReplicaSync
+@testable import ZlibDeflate
 
 @Suite struct EncodedEntriesTests {
     @Test(arguments: [0, 1, 127, 128, 1 << 40] as [UInt64], [1, 127, 128, 1000])

@@ -1,15 +1,14 @@
-import AntiEntropy
 import Causality
-import ClusterAdministration
+import ClusterMessages
 import Coordinator
 import Gossip
-import Reaping
-import Reconciliation
-import ReplicaHandoff
+import NodeControl
+import RPCFraming
+import ReplicaSync
 import Ring
 import StateMachines
 import Testing
-import WireFormat
+import ZlibDeflate
 
 /// The bytes of every case of every message. A change of one of these is a change of the protocol: old nodes will not
 /// understand it, so it needs a new protocol version.

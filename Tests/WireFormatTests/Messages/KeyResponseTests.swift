@@ -2,7 +2,6 @@ import Causality
 import Coordinator
 import StateMachines
 import Testing
-import WireFormat
 
 /// The responses and failures that have no tag of their own.
 @Suite struct KeyResponseTests {

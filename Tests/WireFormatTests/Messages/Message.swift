@@ -1,11 +1,12 @@
+import ClusterMessages
 import Consensus
 import Coordinator
 import Gossip
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 /// What all messages have in common, so that each test is written once for all of them.
 protocol Message: Equatable, Sendable {

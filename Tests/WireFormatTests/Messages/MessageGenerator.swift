@@ -1,11 +1,11 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import Gossip
-import Reconciliation
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import Ring
 import StateMachines
-import WireFormat
 
 /// A generator of messages of every form, with small and large numbers, and short and long texts.
 struct MessageGenerator {

@@ -1,10 +1,12 @@
 import Causality
+import ClusterMessages
 import Coordinator
-import ReplicaHandoff
+import NodeControl
+import RPCFraming
+import ReplicaSync
 import Ring
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct MessageLimitTests {
     private typealias Golden = GoldenMessageTests

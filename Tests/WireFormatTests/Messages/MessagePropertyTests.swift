@@ -1,6 +1,6 @@
+import NodeControl
 import StateMachines
 import Testing
-import WireFormat
 
 @Suite struct MessagePropertyTests {
     @Test func `every message survives encoding and decoding`() throws {

@@ -1,8 +1,8 @@
 #if Hummingbird
 import Causality
-public import ClusterClient
+import ClusterClient
 import FoundationEssentials
-public import Hummingbird
+import Hummingbird
 import StateMachines
 
 /// Hummingbird's storage of values between requests, in a cluster or an embedded node.

@@ -1,5 +1,5 @@
 import Causality
-public import ClusterClient
+import ClusterClient
 import FoundationEssentials
 import StateMachines
 

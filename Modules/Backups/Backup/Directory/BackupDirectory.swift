@@ -1,7 +1,7 @@
 import Hashing
 import Ring
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 
 /// The directory of a backup, on the machine that runs the command. It is locked as long as this value exists.
 ///
@@ -11,14 +11,14 @@ public import Storage
 ///
 /// A backup first adds files, then replaces the manifest, and only then removes the files that are no longer needed. So
 /// whenever it is interrupted, the directory has the earlier backup, or none. Any thread can use it.
-public struct BackupDirectory: Sendable {
+package struct BackupDirectory: Sendable {
     let fileSystem: any FileSystem
     private let segmentsPath: String
     private let manifestFile: CheckedFile
     private let lock: any DirectoryLock
 
     /// Opens and locks a directory. Only with `creating` is anything written.
-    public init(at path: String, on fileSystem: any FileSystem, creating: Bool) throws(BackupFailure) {
+    package init(at path: String, on fileSystem: any FileSystem, creating: Bool) throws(BackupFailure) {
         self.fileSystem = fileSystem
         segmentsPath = path + "/segments"
         manifestFile = CheckedFile(path: path + "/manifest", directory: path, fileSystem: fileSystem)
@@ -34,7 +34,7 @@ public struct BackupDirectory: Sendable {
     }
 
     /// Returns the manifest of the last finished backup, or `nil` if there is none.
-    public func manifest() throws(BackupFailure) -> BackupManifest? {
+    package func manifest() throws(BackupFailure) -> BackupManifest? {
         let content: ByteBuffer?
         do throws(StorageFailure) {
             content = try manifestFile.read()
@@ -53,7 +53,7 @@ public struct BackupDirectory: Sendable {
 
     /// Returns the file of a segment if the directory has an intact copy, which an interrupted backup may have made.
     /// Reads all of it.
-    public func existingFile(of segment: SealedSegment, at member: NodeID) -> BackupFile? {
+    package func existingFile(of segment: SealedSegment, at member: NodeID) -> BackupFile? {
         guard let file = try? fileSystem.openFile(path(of: segment, at: member)),
             let found = try? SegmentReading(file, of: segment).finish(as: segment, at: member)
         else { return nil }
@@ -79,7 +79,7 @@ public struct BackupDirectory: Sendable {
     }
 
     /// Reads a file of the manifest. Returns what is wrong with it, or `nil` if it is as it was written.
-    public func damage(of file: BackupFile) -> String? {
+    package func damage(of file: BackupFile) -> String? {
         do throws(StorageFailure) {
             let opened = try fileSystem.openFile(path(of: file.segment, at: file.member))
             let byteCount = try opened.byteCount()
@@ -100,7 +100,7 @@ public struct BackupDirectory: Sendable {
 
     /// Makes a backup the directory's, durably, and removes the files of earlier ones. The files of members that were
     /// left out stay, so that the next backup need not copy them again.
-    public func commit(_ manifest: BackupManifest) throws(BackupFailure) {
+    package func commit(_ manifest: BackupManifest) throws(BackupFailure) {
         var bytes = ByteBuffer()
         manifest.encode(into: &bytes)
         try BackupFailure.converting { () throws(StorageFailure) in

@@ -1,7 +1,7 @@
-public import Storage
+import Storage
 
 /// The reason why the directory of a backup cannot be used.
-public enum BackupFailure: Error, Equatable, Sendable {
+package enum BackupFailure: Error, Equatable, Sendable {
     /// The directory does not exist, or no backup into it has finished.
     case noBackup
     /// The manifest does not match its checksum.
@@ -18,7 +18,7 @@ public enum BackupFailure: Error, Equatable, Sendable {
 
 extension BackupFailure: CustomStringConvertible {
     /// A sentence that says what is wrong, and what to do.
-    public var description: String {
+    package var description: String {
         switch self {
         case .noBackup: "the directory has no finished backup. Check the path, or run toystore backup again"
         case .damagedManifest:

@@ -1,35 +1,35 @@
-public import Causality
+import Causality
 import Ring
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 
 /// The description of a finished backup. Files that it does not name are not part of the backup.
-public struct BackupManifest: Equatable, Sendable {
+package struct BackupManifest: Equatable, Sendable {
     /// The copy of one member's snapshot.
-    public struct MemberCopy: Equatable, Sendable {
+    package struct MemberCopy: Equatable, Sendable {
         /// The member.
-        public let id: NodeID
+        package let id: NodeID
         /// The reap generation of the snapshot.
-        public let generation: ReapGeneration
+        package let generation: ReapGeneration
         /// Whether nothing was damaged or lost at the member.
-        public let isSound: Bool
+        package let isSound: Bool
         /// The files, oldest first.
-        public let files: [BackupFile]
+        package let files: [BackupFile]
         /// Whether the files may have objects with a register.
         let hasRegisters: Bool
         /// Whether the member has had objects of groups, which a segment that was copied whole may contain.
         var hasGroups: Bool = false
 
         /// The size of the files in bytes.
-        public var byteCount: Int { files.reduce(0) { $0 + $1.segment.byteCount } }
+        package var byteCount: Int { files.reduce(0) { $0 + $1.segment.byteCount } }
     }
 
     /// The cluster when the backup began.
-    public let cluster: ClusterDescription
+    package let cluster: ClusterDescription
     /// The only member that was to be copied, or `nil` for all.
-    public let scope: NodeID?
+    package let scope: NodeID?
     /// The members that were copied, sorted by ID.
-    public let members: [MemberCopy]
+    package let members: [MemberCopy]
     /// The databases of the atomic Redis port that had keys. There are none unless it ``hasGroups``.
     package var databases: [DatabaseFile] = []
     /// The numbers of those that may have had keys, and were not copied whole.
@@ -45,17 +45,17 @@ public struct BackupManifest: Equatable, Sendable {
     package var hasGroups: Bool { members.contains(where: \.hasGroups) }
 
     /// Creates the manifest of these copies.
-    public init(cluster: ClusterDescription, scope: NodeID?, members: [MemberCopy]) {
+    package init(cluster: ClusterDescription, scope: NodeID?, members: [MemberCopy]) {
         self.cluster = cluster
         self.scope = scope
         self.members = members.sorted { $0.id < $1.id }
     }
 
     /// The generation under which the backup counts as read: the lowest of its members.
-    public var generation: ReapGeneration { members.map(\.generation).min() ?? cluster.generation }
+    package var generation: ReapGeneration { members.map(\.generation).min() ?? cluster.generation }
 
     /// Returns how well the backup covers the partitions, if the files of some members are damaged.
-    public func coverage(damaged: Set<NodeID> = []) -> Coverage {
+    package func coverage(damaged: Set<NodeID> = []) -> Coverage {
         Coverage(of: cluster.makeRing(), by: Set(members.filter(\.isSound).map(\.id)).subtracting(damaged))
     }
 
@@ -65,12 +65,12 @@ public struct BackupManifest: Equatable, Sendable {
     }
 
     /// Returns whether this is a backup of a cluster.
-    public func isOf(_ other: ClusterDescription) -> Bool {
+    package func isOf(_ other: ClusterDescription) -> Bool {
         other.configuration.clusterID == cluster.configuration.clusterID
     }
 
     /// Throws unless a backup of a cluster, or of one of its members, may replace this one.
-    public func checkReplacement(by other: ClusterDescription, scope otherScope: NodeID?) throws(BackupFailure) {
+    package func checkReplacement(by other: ClusterDescription, scope otherScope: NodeID?) throws(BackupFailure) {
         guard isOf(other) else {
             throw .otherBackup(of: "another cluster (“\(cluster.name)”)")
         }
@@ -90,7 +90,7 @@ extension BackupManifest.MemberCopy {
     }
 
     /// Creates the copy of a snapshot from the files of all its segments, in any order.
-    public init(of member: NodeID, _ snapshot: StoreSnapshot, files: [BackupFile]) {
+    package init(of member: NodeID, _ snapshot: StoreSnapshot, files: [BackupFile]) {
         self.init(
             id: member, generation: snapshot.generation, isSound: snapshot.isSound && files.allSatisfy(\.isIntact),
             files: files.sorted { $0.segment.number < $1.segment.number }, hasRegisters: snapshot.hasRegisters,
@@ -179,18 +179,18 @@ extension BackupManifest {
 }
 
 /// The copy of a segment in a backup.
-public struct BackupFile: Equatable, Sendable {
+package struct BackupFile: Equatable, Sendable {
     /// The member whose segment it is.
-    public let member: NodeID
+    package let member: NodeID
     /// The segment. If the file omits the records of groups, the size and the fingerprint are those of the file.
-    public let segment: SealedSegment
+    package let segment: SealedSegment
     /// The checksum of the last chunk, for which that of the chunk before is the seed.
     let checksum: UInt64
     /// Whether all records matched their own checks when the file was read back. If not, the member's disk is damaged.
-    public let isIntact: Bool
+    package let isIntact: Bool
 
     /// The file's name. Equal names mean equal content.
-    public var name: String { Self.name(of: segment, at: member) }
+    package var name: String { Self.name(of: segment, at: member) }
 
     static func name(of segment: SealedSegment, at member: NodeID) -> String {
         "\(member)-\(segment.number)-\(String(segment.fingerprint, radix: 16)).log"

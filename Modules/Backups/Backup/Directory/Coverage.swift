@@ -1,22 +1,22 @@
-public import Ring
-public import StateMachines
+import Ring
+import StateMachines
 
 /// How many holders of each partition have a sound copy in a backup.
 ///
 /// A majority of the holders is a read quorum: one of them has each write that a majority of the owners had
 /// acknowledged before the backup began.
-public struct Coverage: Equatable, Sendable {
+package struct Coverage: Equatable, Sendable {
     /// The partitions with a majority of their holders.
-    public private(set) var quorum: PartitionSet
+    package private(set) var quorum: PartitionSet
     /// The partitions with some holders, but not a majority. Acknowledged writes may be missing.
-    public private(set) var minority: PartitionSet
+    package private(set) var minority: PartitionSet
     /// The partitions without any.
-    public private(set) var missing: PartitionSet
+    package private(set) var missing: PartitionSet
     /// The sites without a local quorum of some partition. Writes that they have acknowledged alone may be missing.
     package let lackedSites: [String]
 
     /// Computes the coverage by some members of a ring. O(partitions × replicas).
-    public init(of ring: HashRing, by members: Set<NodeID>) {
+    package init(of ring: HashRing, by members: Set<NodeID>) {
         lackedSites = ring.lackedSites { !members.contains($0) }
         let empty = PartitionSet.none(of: ring.configuration.partitions)
         (quorum, minority, missing) = (empty, empty, empty)
@@ -31,7 +31,7 @@ public struct Coverage: Equatable, Sendable {
     }
 
     /// Whether every partition has a read quorum.
-    public var isComplete: Bool { quorum.isFull }
+    package var isComplete: Bool { quorum.isFull }
 }
 
 extension HashRing {

@@ -1,9 +1,9 @@
 import Hashing
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 
 /// A segment that is being copied into a backup. The file gets its name only when all of it is on disk.
-public struct SegmentCopy: Sendable {
+package struct SegmentCopy: Sendable {
     static let draftSuffix = ".part"
     /// The number of bytes that are synced and read back together. If this were done once for the whole file, it
     /// would stall a node that uses the same disk or processors.
@@ -19,7 +19,7 @@ public struct SegmentCopy: Sendable {
     private var checksum: UInt64 = 0
 
     /// Begins the copy of a member's segment.
-    public init(of segment: SealedSegment, at member: NodeID, in directory: BackupDirectory) throws(BackupFailure) {
+    package init(of segment: SealedSegment, at member: NodeID, in directory: BackupDirectory) throws(BackupFailure) {
         let path = directory.path(of: segment, at: member)
         try? directory.fileSystem.unlink(path + Self.draftSuffix)
         file = try BackupFailure.converting { () throws(StorageFailure) in
@@ -33,7 +33,7 @@ public struct SegmentCopy: Sendable {
     }
 
     /// The request for the next chunk, and the size that it must have; `nil` if all are there.
-    public var nextChunk: (action: BackupRequest.SnapshotAction, byteCount: Int)? {
+    package var nextChunk: (action: BackupRequest.SnapshotAction, byteCount: Int)? {
         guard offset < segment.byteCount else { return nil }
         return (
             .read(segment: segment.number, offset: offset),
@@ -42,7 +42,7 @@ public struct SegmentCopy: Sendable {
     }
 
     /// Writes the next chunk.
-    public mutating func append(_ chunk: ByteBuffer) throws(BackupFailure) {
+    package mutating func append(_ chunk: ByteBuffer) throws(BackupFailure) {
         let end = offset + chunk.readableBytes
         try BackupFailure.converting { () throws(StorageFailure) in
             try file.write([chunk], at: offset)
@@ -55,7 +55,7 @@ public struct SegmentCopy: Sendable {
     }
 
     /// Syncs the file, gives it its name, and reads the rest of it back.
-    public func finish() throws(BackupFailure) -> BackupFile {
+    package func finish() throws(BackupFailure) -> BackupFile {
         try finish(as: segment)
     }
 

@@ -1,13 +1,12 @@
-public import Causality
-public import ReplicaHandoff
-public import StateMachines
+import Causality
+import ReplicaSync
+import StateMachines
 import Storage
-import WireFormat
 
 /// A request of a backup or a restore to one member. Each may be repeated, and none names a path.
-public struct BackupRequest: Equatable, Sendable {
+package struct BackupRequest: Equatable, Sendable {
     /// What the member is to do.
-    public enum Operation: Equatable, Sendable {
+    package enum Operation: Equatable, Sendable {
         /// Describe the cluster. Any node answers, whichever member the request names.
         case describe
         /// Work on the snapshot with an ID that the client has drawn.
@@ -22,7 +21,7 @@ public struct BackupRequest: Equatable, Sendable {
     }
 
     /// What can be done with a snapshot. Each action restarts its timeout.
-    public enum SnapshotAction: Equatable, Sendable {
+    package enum SnapshotAction: Equatable, Sendable {
         /// Take it, in place of an earlier one with the same ID.
         case take
         /// Read ``BackupRequest/chunkByteCount`` bytes of a segment, or the rest of it.
@@ -34,12 +33,12 @@ public struct BackupRequest: Equatable, Sendable {
     }
 
     /// The size in bytes of the pieces in which segments are copied.
-    public static let chunkByteCount = 256 << 10
+    package static let chunkByteCount = 256 << 10
 
     /// The member. Another node at its address rejects the request.
-    public var member: NodeID
+    package var member: NodeID
     /// What the member is to do.
-    public var operation: Operation
+    package var operation: Operation
     /// The ``heldKeys`` on the wire: their entries are the last ones of the merge, and this is their number.
     private var heldCount = 0
     /// Whether the sender can read objects with a register. A member that has some takes a snapshot only then, because
@@ -53,7 +52,7 @@ public struct BackupRequest: Equatable, Sendable {
     var extractOffset: Int?
 
     /// Creates a request.
-    public init(_ operation: Operation, to member: NodeID) {
+    package init(_ operation: Operation, to member: NodeID) {
         self.member = member
         self.operation = operation
     }
@@ -89,7 +88,7 @@ extension BackupRequest {
     private static let balancesTablesTag: ExtensionTag = ExtensionTag(rawValue: 5)
 
     /// Writes the request. The module's page has the layout.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         buffer.writeNodeID(member)
         switch operation {
         case .describe:
@@ -123,7 +122,7 @@ extension BackupRequest {
     }
 
     /// Decodes a request that fills the buffer; keys and values are slices of it.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         member = try buffer.decodeNodeID("member")
         switch Tag(rawValue: try buffer.decodeInteger("backup request")) {
         case .describe: operation = .describe

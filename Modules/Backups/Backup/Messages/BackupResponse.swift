@@ -1,9 +1,9 @@
-public import Causality
-import ReplicaHandoff
-public import StateMachines
+import Causality
+import ReplicaSync
+import StateMachines
 
 /// The response to a ``BackupRequest``.
-public enum BackupResponse: Equatable, Sendable {
+package enum BackupResponse: Equatable, Sendable {
     /// The cluster.
     case cluster(ClusterDescription)
     /// The snapshot was taken.
@@ -50,7 +50,7 @@ extension BackupResponse {
     }
 
     /// Writes the response. The module's page has the layout.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         switch self {
         case .cluster(let cluster):
             buffer.writeInteger(Tag.cluster.rawValue)
@@ -81,7 +81,7 @@ extension BackupResponse {
     }
 
     /// Decodes a response that fills the buffer.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         switch Tag(rawValue: try buffer.decodeInteger("backup response")) {
         case .cluster: self = .cluster(try ClusterDescription(decoding: &buffer))
         case .snapshot: self = .snapshot(try StoreSnapshot(decoding: &buffer))

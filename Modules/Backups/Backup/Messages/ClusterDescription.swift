@@ -1,24 +1,24 @@
-public import Causality
-public import Ring
-public import StateMachines
+import Causality
+import Ring
+import StateMachines
 
 /// A cluster as one of its members sees it at one time.
-public struct ClusterDescription: Equatable, Sendable {
+package struct ClusterDescription: Equatable, Sendable {
     /// The cluster's name.
-    public var name: String
+    package var name: String
     /// The numbers of partitions and replicas, the hash function, and the cluster's ID.
-    public var configuration: RingConfiguration
+    package var configuration: RingConfiguration
     /// The members, with their addresses and the partitions that they hold.
-    public var membership: Membership
+    package var membership: Membership
     /// The member that has described the cluster.
-    public var reporter: NodeID
+    package var reporter: NodeID
     /// The cluster's reap generation.
-    public var generation: ReapGeneration
+    package var generation: ReapGeneration
     /// The cluster's time, in milliseconds since 1970.
-    public var time: UInt64
+    package var time: UInt64
 
     /// Creates a description from its parts.
-    public init(
+    package init(
         name: String, configuration: RingConfiguration, membership: Membership, reporter: NodeID,
         generation: ReapGeneration, time: UInt64
     ) {
@@ -31,10 +31,10 @@ public struct ClusterDescription: Equatable, Sendable {
     }
 
     /// Returns the owners and holders of each partition. O(members × partitions).
-    public func makeRing() -> HashRing { HashRing(membership, configuration: configuration) }
+    package func makeRing() -> HashRing { HashRing(membership, configuration: configuration) }
 
     /// Returns the name of a member, or its ID if the membership does not have it.
-    public func name(of member: NodeID) -> String { membership[member]?.name ?? member.description }
+    package func name(of member: NodeID) -> String { membership[member]?.name ?? member.description }
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.writePrefixed(name)

@@ -1,28 +1,28 @@
-public import Causality
-public import StateMachines
-public import Storage
+import Causality
+import StateMachines
+import Storage
 
 /// The store of one member at one time.
-public struct StoreSnapshot: Equatable, Sendable {
+package struct StoreSnapshot: Equatable, Sendable {
     /// The reap generation that the store had before the snapshot.
-    public var generation: ReapGeneration
+    package var generation: ReapGeneration
     /// Whether the store knows of neither damaged nor lost records.
-    public var isSound: Bool
+    package var isSound: Bool
     /// The segments, oldest first.
-    public var segments: [SealedSegment]
+    package var segments: [SealedSegment]
     /// Whether the segments may have objects with a register.
     package var hasRegisters = false
     /// Whether the segments may have objects of groups.
     package var hasGroups: Bool = false
 
     /// The size of the segments in bytes.
-    public var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }
+    package var byteCount: Int { segments.reduce(0) { $0 + $1.byteCount } }
 
     /// Returns the members whose snapshots must not be in one backup with the others, sorted.
     ///
     /// They are two generations behind, so they may have a value whose tombstone the others have reaped. Nothing in the
     /// backup would show that it was deleted.
-    public static func outdated(among snapshots: [NodeID: StoreSnapshot], of cluster: ClusterDescription) -> [NodeID] {
+    package static func outdated(among snapshots: [NodeID: StoreSnapshot], of cluster: ClusterDescription) -> [NodeID] {
         let highest = snapshots.values.reduce(cluster.generation) { max($0, $1.generation) }
         return snapshots.filter { !$0.value.generation.overlaps(highest) }.keys.sorted()
     }

@@ -1,13 +1,13 @@
 import Causality
 import Hashing
 import PlantedBugs
-public import ReplicaHandoff
-public import Ring
+import ReplicaSync
+import Ring
 import StateMachines
-public import Storage
+import Storage
 
 /// What a member does with copies from a backup.
-public enum MergeAdmission: Equatable, Sendable {
+package enum MergeAdmission: Equatable, Sendable {
     /// Pass them to the store, which checks their generation again.
     case merge([TransferEntry])
     /// Answer with this, and store nothing.
@@ -41,7 +41,7 @@ extension ObjectReader {
     }
 
     /// Returns the context of each key. May wait for the disk.
-    public func contexts(of keys: [ByteBuffer], in space: TokenSpace) -> BackupResponse {
+    package func contexts(of keys: [ByteBuffer], in space: TokenSpace) -> BackupResponse {
         guard !isSuspended else { return Self.outOfService }
         guard !keys.contains(where: { ClosedKeys.contains($0) }) else { return .failed(ClosedKeys.refusal) }
         var contexts: [CausalContext] = []

@@ -1,16 +1,15 @@
 import Causality
 import Hashing
-public import ReplicaHandoff
-public import Ring
+import ReplicaSync
+import Ring
 import StateMachines
-public import Storage
-import WireFormat
+import Storage
 
 /// The limits on what a restore may store under one key.
 ///
 /// The limits of writes do not apply: each side of a partition accepts writes up to them, and replicas merge the
 /// results. So a member takes any object that a store can hold. It only rejects a merge that the store could not hold.
-public struct RestoreLimits: Sendable {
+package struct RestoreLimits: Sendable {
     /// The limits of a member, which do not depend on its settings.
     package static let ofStore: RestoreLimits = RestoreLimits(valueBytes: CausalityLimits().valueBytes)
 
@@ -21,13 +20,13 @@ public struct RestoreLimits: Sendable {
     package let valueBytes: Int
 
     /// Creates limits that also reject new values above this size in bytes.
-    public init(valueBytes: Int) {
+    package init(valueBytes: Int) {
         self.valueBytes = valueBytes
     }
 
     /// Returns the entries that a store may merge into its objects or its quarantine, and the response once it has
     /// done so. May wait for the disk.
-    public func screen(
+    package func screen(
         _ entries: [TransferEntry], for space: Space, of reader: ObjectReader, in tokenSpace: TokenSpace
     ) -> (entries: [TransferEntry], response: BackupResponse) {
         var (admitted, excess) = ([TransferEntry](), [Int]())

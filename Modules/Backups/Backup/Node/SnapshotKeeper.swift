@@ -1,17 +1,17 @@
 import Causality
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 import Synchronization
 
 /// Keeps the snapshots of a node's store while backups copy them.
 ///
 /// A snapshot consists of hard links in the data directory. It takes space only for the segments that compaction has
 /// removed since. Any thread that may wait for the disk can use the keeper.
-public final class SnapshotKeeper: Sendable {
+package final class SnapshotKeeper: Sendable {
     /// The maximum number of snapshots at one time.
-    public static let limit = 4
+    package static let limit = 4
     /// The time without a request after which a snapshot is removed.
-    public static let timeout = Duration.seconds(60)
+    package static let timeout = Duration.seconds(60)
 
     private struct Kept {
         var id: UInt64
@@ -27,22 +27,22 @@ public final class SnapshotKeeper: Sendable {
     private let hasSnapshots = Atomic(false)
 
     /// Creates the keeper for the store in a node's data directory.
-    public init(of reader: ObjectReader, in directory: String, on fileSystem: any FileSystem) {
+    package init(of reader: ObjectReader, in directory: String, on fileSystem: any FileSystem) {
         self.reader = reader
         self.directory = directory
         self.fileSystem = fileSystem
     }
 
     /// Removes the snapshots that an earlier process has left in a data directory.
-    public static func removeLeftovers(in directory: String, on fileSystem: any FileSystem) {
+    package static func removeLeftovers(in directory: String, on fileSystem: any FileSystem) {
         for slot in 0..<limit { clear(path(of: slot, in: directory), on: fileSystem) }
     }
 
     /// Whether there is no snapshot. Never waits.
-    public var isEmpty: Bool { !hasSnapshots.load(ordering: .relaxed) }
+    package var isEmpty: Bool { !hasSnapshots.load(ordering: .relaxed) }
 
     /// Carries out an action on the snapshot with an ID.
-    public func perform(_ action: BackupRequest.SnapshotAction, on id: UInt64, at now: Instant) -> BackupResponse {
+    package func perform(_ action: BackupRequest.SnapshotAction, on id: UInt64, at now: Instant) -> BackupResponse {
         let deadline = now.advanced(by: Self.timeout)
         switch action {
         case .take:
@@ -84,7 +84,7 @@ public final class SnapshotKeeper: Sendable {
 
     /// Removes the snapshots whose timeout has passed. If the disk is nearly full, it also removes those that keep
     /// compacted segments, because writes matter more than a backup.
-    public func expire(at now: Instant) {
+    package func expire(at now: Instant) {
         remove { $0.deadline <= now }
         guard !isEmpty, reader.isShortOfSpace, let names = try? fileSystem.list(directory + "/store") else { return }
         let live = Set(names)

@@ -1,14 +1,14 @@
 import Causality
-public import ReplicaHandoff
+import ReplicaSync
 import Ring
-public import StateMachines
+import StateMachines
 import Storage
 
 /// Reads each key of a backup once, as the merge of all members' copies.
 ///
 /// So a tombstone at one member wins over an older value at another before either reaches a cluster. The reader keeps
 /// the index of every member in memory, at 40 bytes for each copy of a key, and all files open.
-public struct BackupReader: Sendable {
+package struct BackupReader: Sendable {
     /// The approximate maximum number of copies in a batch.
     static let copyLimit = 2048
     /// The approximate maximum size of a batch in bytes. A larger object is alone in its batch.
@@ -34,9 +34,9 @@ public struct BackupReader: Sendable {
     private var cursor: UInt64? = 0
 
     /// The size of all members' copies in bytes.
-    public let byteCount: Int
+    package let byteCount: Int
     /// The part of ``byteCount`` that the batches so far have covered.
-    public private(set) var bytesRead = 0
+    package private(set) var bytesRead = 0
     /// The number of keys so far of which a damaged member has another copy than the sound ones, although these are
     /// not a majority. That copy is not read.
     package private(set) var passedOverCount = 0
@@ -46,7 +46,8 @@ public struct BackupReader: Sendable {
 
     /// Reads all files of a backup to build the indexes. `damaged` has the members for whose files
     /// ``BackupDirectory/damage(of:)`` has found something.
-    public init(_ manifest: BackupManifest, in directory: BackupDirectory, damaged: Set<NodeID>) throws(BackupFailure) {
+    package init(_ manifest: BackupManifest, in directory: BackupDirectory, damaged: Set<NodeID>) throws(BackupFailure)
+    {
         let (coverage, ring) = (manifest.coverage(damaged: damaged), manifest.cluster.makeRing())
         let needed = Set(coverage.missing.flatMap { ring.holderIDs(of: $0) })
         var sources: [Source] = []
@@ -69,7 +70,7 @@ public struct BackupReader: Sendable {
     }
 
     /// Returns the next keys in the order of their tokens, or `nil` after the last. A batch may be empty.
-    public mutating func nextBatch() throws(BackupFailure) -> [TransferEntry]? {
+    package mutating func nextBatch() throws(BackupFailure) -> [TransferEntry]? {
         guard let first = cursor else { return nil }
         var positions: [ByteBuffer: Int] = [:]
         var merged: [(token: UInt64, entry: TransferEntry)] = []

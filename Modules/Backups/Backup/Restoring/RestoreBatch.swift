@@ -1,6 +1,6 @@
 import Causality
-import ReplicaHandoff
-public import Ring
+import ReplicaSync
+import Ring
 import StateMachines
 
 /// Brings some keys of a backup into a cluster.
@@ -12,27 +12,27 @@ import StateMachines
 ///    holders
 /// ```
 /// A step needs a quorum for each key (`RestoreRecipients`), and can be repeated until it has that.
-public struct RestoreBatch: Sendable {
+package struct RestoreBatch: Sendable {
     /// The keys by what has happened to them.
-    public struct Tally: Equatable, Sendable {
+    package struct Tally: Equatable, Sendable {
         /// The keys that their owners have merged, including deleted ones.
-        public var merged = 0
+        package var merged = 0
         /// The keys that were only compared, and have no value that the cluster does not know.
-        public var known = 0
+        package var known = 0
         /// The keys that went to the quarantine.
-        public var quarantined = 0
+        package var quarantined = 0
         /// The keys that no quorum has stored, because they do not fit into a request or exceed ``RestoreLimits``.
-        public var tooLarge: [ByteBuffer] = []
+        package var tooLarge: [ByteBuffer] = []
         /// Those of them that some members have stored nevertheless, because their limits are higher.
         package var belowQuorum: [ByteBuffer] = []
         /// The members that have not stored a key which others have.
         package var incomplete: Set<NodeID> = []
 
         /// Creates a tally of no keys.
-        public init() {}
+        package init() {}
 
         /// Adds the numbers of another tally.
-        public mutating func add(_ other: Tally) {
+        package mutating func add(_ other: Tally) {
             merged += other.merged
             known += other.known
             quarantined += other.quarantined
@@ -77,7 +77,7 @@ public struct RestoreBatch: Sendable {
     private var entries: [TransferEntry]
     private(set) var phase: Phase
     /// What has happened so far.
-    public private(set) var tally = Tally()
+    package private(set) var tally = Tally()
 
     /// Creates a batch. Values that have expired by `time`, in milliseconds since 1970, do not go to the quarantine.
     /// Entries above `entryBytes` are not sent.
@@ -94,10 +94,10 @@ public struct RestoreBatch: Sendable {
     }
 
     /// Whether nothing is left to do.
-    public var isDone: Bool { entries.isEmpty }
+    package var isDone: Bool { entries.isEmpty }
 
     /// Returns the requests of the next step, which can be sent at the same time.
-    public func requests(in ring: HashRing) -> [BackupRequest] {
+    package func requests(in ring: HashRing) -> [BackupRequest] {
         recipients(in: ring).shares.map { share in
             let (counted, held) = (share.counted.map { entries[$0] }, share.held.map { entries[$0] })
             return switch phase {

@@ -1,7 +1,7 @@
 import Causality
 import PlantedBugs
 import Ring
-package import StateMachines
+import StateMachines
 
 /// Decides what a restore does in a cluster: its course, whether it compares first, and when it refuses or stops.
 ///

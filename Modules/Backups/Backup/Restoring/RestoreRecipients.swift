@@ -1,7 +1,7 @@
 import Causality
 import Hashing
 import PlantedBugs
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

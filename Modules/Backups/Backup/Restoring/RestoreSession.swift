@@ -1,4 +1,4 @@
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

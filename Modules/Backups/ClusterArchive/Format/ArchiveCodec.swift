@@ -1,7 +1,7 @@
 import Hashing
 import StateMachines
 import TableItems
-import WireFormat
+import ZlibDeflate
 
 /// The compression, sealing and checksums of one archive. Its label gives it, in exchange for the right key.
 package struct ArchiveCodec: Sendable {

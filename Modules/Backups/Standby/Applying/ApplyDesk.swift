@@ -5,7 +5,7 @@ import DynamoProtocol
 import GroupSnapshots
 import KeyQueries
 import PlantedBugs
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import RowGroups
 import StateMachines

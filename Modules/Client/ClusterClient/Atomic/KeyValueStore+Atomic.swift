@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 extension KeyValueStore {
     /// Refuses the operation, because reads and plain writes cannot be made atomic.

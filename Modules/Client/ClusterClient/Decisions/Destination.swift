@@ -1,4 +1,4 @@
-package import StateMachines
+import StateMachines
 
 /// A node to which the client can connect.
 package struct Destination: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import StateMachines
+import StateMachines
 
 /// Whether a node answers, as far as the client's own requests and probes show.
 ///

@@ -1,5 +1,5 @@
 import Causality
-package import Coordinator
+import Coordinator
 
 /// When a request may be sent again. A request that was certainly not applied always may.
 package enum Repetition: Sendable {

@@ -1,6 +1,6 @@
+import ClusterMessages
 import Ring
-package import StateMachines
-import WireFormat
+import StateMachines
 
 /// Decides which nodes get a request, and which are probed. It has the routing table, and the health of each node.
 ///

@@ -1,5 +1,5 @@
-public import KeyQueries
-public import StateMachines
+import KeyQueries
+import StateMachines
 
 /// One page of a feed: keys that have changed, in no order, each with its latest state.
 public struct ChangePage: Sendable, Equatable {

@@ -1,5 +1,5 @@
-public import KeyQueries
-public import StateMachines
+import KeyQueries
+import StateMachines
 
 /// The latest state of a key that has changed, and the place in its feed.
 public struct KeyChange: Sendable, Equatable {

@@ -1,5 +1,5 @@
-public import Coordinator
-public import KeyQueries
+import Coordinator
+import KeyQueries
 import StateMachines
 
 /// The keys of a range in the order of their bytes. It requests one page at a time, when that is needed.

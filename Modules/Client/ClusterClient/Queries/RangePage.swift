@@ -1,5 +1,5 @@
-public import Coordinator
-public import KeyQueries
+import Coordinator
+import KeyQueries
 import StateMachines
 
 /// One page of a listing in the order of the keys. It may be short or empty: only the lack of ``next`` ends a listing.

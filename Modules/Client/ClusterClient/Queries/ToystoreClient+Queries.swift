@@ -1,7 +1,7 @@
 import Coordinator
-public import KeyQueries
+import KeyQueries
+import RPCFraming
 import StateMachines
-import WireFormat
 
 extension ToystoreClient {
     /// Gets a page of keys in their order. If its node fails, the request is sent to another one.

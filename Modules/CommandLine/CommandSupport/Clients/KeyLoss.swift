@@ -1,6 +1,6 @@
 import Backup
 import ClusterClient
-import NodeCore
+import NodeControl
 import Ring
 import StateMachines
 

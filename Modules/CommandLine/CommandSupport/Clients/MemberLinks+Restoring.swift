@@ -2,8 +2,8 @@ import Backup
 import Causality
 import ClusterClient
 import Coordinator
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -2,11 +2,9 @@ import Backup
 import ClusterArchive
 import ClusterClient
 import Coordinator
-import NodeCore
 import Ring
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// A connection to each member of a cluster, for a backup or a restore. Those to other members than the one that
 /// has answered at `--node` use the addresses that they advertise.

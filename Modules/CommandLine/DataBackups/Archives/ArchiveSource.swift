@@ -6,7 +6,7 @@ import CommandSupport
 import DynamoProtocol
 import GroupSnapshots
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import Standby
 import StateMachines

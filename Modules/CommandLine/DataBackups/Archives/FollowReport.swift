@@ -2,7 +2,6 @@ import ClusterArchive
 import CommandSupport
 import FoundationEssentials
 import Standby
-import StandbyFollowing
 import StateMachines
 
 /// What a follower prints about its standby.

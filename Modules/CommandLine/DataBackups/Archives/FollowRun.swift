@@ -4,7 +4,6 @@ import CommandSupport
 import FoundationEssentials
 import Ring
 import Standby
-import StandbyFollowing
 
 /// Keeps a standby at the latest whole point of an archive, until the command is stopped or the cluster is promoted.
 package struct FollowRun: Sendable {

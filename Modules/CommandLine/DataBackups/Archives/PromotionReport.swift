@@ -2,7 +2,6 @@ import ClusterArchive
 import CommandSupport
 import Ring
 import Standby
-import StandbyFollowing
 import StateMachines
 
 /// What a promoted cluster has.

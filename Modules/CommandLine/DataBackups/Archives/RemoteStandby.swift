@@ -6,7 +6,6 @@ import ClusterClient
 import CommandSupport
 import Ring
 import Standby
-import StandbyFollowing
 import StateMachines
 import Synchronization
 import TableItems

@@ -2,7 +2,7 @@ import AccessControl
 import Backup
 import CommandSupport
 import Glibc
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

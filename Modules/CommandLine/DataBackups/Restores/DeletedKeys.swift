@@ -3,7 +3,7 @@ import Causality
 import ClusterClient
 import CommandSupport
 import Coordinator
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 
 /// Finds the keys that are absent after a restore, because a later delete has won over their merged values.

@@ -1,7 +1,6 @@
 import Backup
 import CommandSupport
-import NodeCore
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -1,8 +1,8 @@
 import Backup
 import ClusterClient
+import ClusterMessages
 import CommandSupport
-import NodeCore
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 
 /// Makes a ``RestorePlan``, and carries out the steps of its ``RestoreSession``.

@@ -1,7 +1,7 @@
 import AccessControl
 import Backup
 import CommandSupport
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 
 /// What a restore reads: a backup, or a point of an archive. The files that it needs are checked.

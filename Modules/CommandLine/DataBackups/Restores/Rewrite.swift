@@ -2,9 +2,9 @@ import Causality
 import ClusterClient
 import CommandSupport
 import Coordinator
-import NodeCore
+import NodeControl
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 
 /// Writes the values of a backup or an archive again, for the keys with a prefix.

@@ -4,7 +4,6 @@ import CommandSupport
 import Coordinator
 import FoundationEssentials
 import Hashing
-import NodeCore
 import Ring
 import StateMachines
 import Synchronization

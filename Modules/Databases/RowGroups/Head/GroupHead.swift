@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// The value of a group's register.
 struct GroupHead: Equatable, Sendable {

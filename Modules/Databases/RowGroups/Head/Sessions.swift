@@ -1,6 +1,5 @@
 import PlantedBugs
 import StateMachines
-import WireFormat
 
 /// A sender's permission to write. It holds until the sender asks for another one, or its session ends.
 struct Ticket: Equatable, Sendable {

@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// Who has made a ``SnapshotPin``.
 package enum PinHolder: Equatable, Sendable {

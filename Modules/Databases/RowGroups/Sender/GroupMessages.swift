@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// A message from a sender to a runner. Each gets one ``GroupAnswer``, unless the connection is lost.
 package struct GroupQuestion: Equatable, Sendable {

@@ -1,4 +1,3 @@
-import AsyncNodeService
 import Coordinator
 import NIOCore
 import NIOHTTP1

@@ -1,7 +1,7 @@
 import Causality
 import Gossip
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -1,7 +1,8 @@
+import ClusterMessages
 import FoundationEssentials
 import HTTPServing
 import NIOCore
-public import NodeCore
+import NodeControl
 import NodeGate
 import StateMachines
 import Synchronization
@@ -9,7 +10,7 @@ import Synchronization
 /// The source of `GET /v1/events`: turns a node's observations into server-sent events for all open streams.
 ///
 /// Each event is encoded once. While any stream wants the cluster's status, one task gathers it for all of them.
-public final class EventFeed: Sendable {
+package final class EventFeed: Sendable {
     /// The number of recent events with which a stream begins.
     static let historyLimit = 50
 
@@ -45,12 +46,12 @@ public final class EventFeed: Sendable {
     private let wallClock: @Sendable () -> UInt64
 
     /// Creates a feed. `wallClock` returns the time of events, in milliseconds since 1970.
-    public init(wallClock: @escaping @Sendable () -> UInt64 = HTTPAPIConfiguration().wallClock) {
+    package init(wallClock: @escaping @Sendable () -> UInt64 = HTTPAPIConfiguration().wallClock) {
         self.wallClock = wallClock
     }
 
     /// Sends the event for an observation to all streams, if there is one. Can be called on any thread.
-    public func observe(_ observation: ControlObservation) {
+    package func observe(_ observation: ControlObservation) {
         guard var event = ClusterEvent(observation) else { return }
         event.time = now
         guard let bytes = Self.encode(event, named: event.topic.rawValue) else { return }

@@ -1,4 +1,3 @@
-import AsyncNodeService
 import Causality
 import ConnectionAdmission
 import Coordinator
@@ -6,7 +5,7 @@ import HTTPServing
 import KeyQueries
 import NIOCore
 import NIOHTTP1
-import NodeCore
+import NodeControl
 import NodeGate
 import StateMachines
 

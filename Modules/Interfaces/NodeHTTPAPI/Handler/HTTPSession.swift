@@ -1,7 +1,7 @@
 import Coordinator
 import HTTPServing
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 
 /// What the handlers of one connection share.

@@ -1,10 +1,9 @@
+import Coordinator
 import DynamoProtocol
 import NIOHTTP1
-import NodeCore
 import RequestTracing
 import StateMachines
 import Tracing
-import WireFormat
 
 /// The span of a request for keys, from its head to its response. The node's spans are its children.
 struct RequestTrace {

@@ -1,7 +1,7 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import NIOHTTP1
-import NodeCore
 import NodeGate
 import StateMachines
 

@@ -1,6 +1,5 @@
 import HTTPServing
 import NIOHTTP1
-import NodeDashboard
 import StateMachines
 
 extension Reply {

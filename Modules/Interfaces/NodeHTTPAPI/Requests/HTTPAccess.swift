@@ -1,7 +1,6 @@
 import HTTPServing
 import NIOCore
 import NIOHTTP1
-import NodeDashboard
 
 /// Decides which host names requests may use for this node, and which web pages may use it.
 ///

@@ -2,7 +2,6 @@ import FoundationEssentials
 import HTTPServing
 import NIOCore
 import NIOHTTP1
-import NodeDashboard
 import NodeGate
 
 /// Logs in each request to a node with a secret, before its body is read. A connection does not remember a token,

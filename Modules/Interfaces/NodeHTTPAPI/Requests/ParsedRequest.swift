@@ -3,7 +3,7 @@ import Coordinator
 import HTTPServing
 import KeyQueries
 import NIOHTTP1
-import NodeCore
+import NodeControl
 import NodeMetrics
 import StateMachines
 

@@ -1,6 +1,5 @@
 import Coordinator
 import NIOHTTP1
-import NodeDashboard
 import StateMachines
 
 /// The resource that a path names.

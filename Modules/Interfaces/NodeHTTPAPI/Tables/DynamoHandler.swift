@@ -4,8 +4,6 @@ import DynamoProtocol
 import HTTPServing
 import NIOCore
 import NIOHTTP1
-import NodeCore
-import NodeDynamoAPI
 import NodeGate
 
 /// Serves one call of DynamoDB's interface, from its head to its response: `POST /` with `X-Amz-Target`.

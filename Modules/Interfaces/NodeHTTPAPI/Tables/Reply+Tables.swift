@@ -3,7 +3,6 @@ import DynamoProtocol
 import HTTPServing
 import NIOCore
 import NIOHTTP1
-import NodeDynamoAPI
 import NodeGate
 import Synchronization
 

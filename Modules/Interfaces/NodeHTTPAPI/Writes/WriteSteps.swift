@@ -1,7 +1,6 @@
 import Causality
 import Coordinator
 import NIOHTTP1
-import NodeCore
 import NodeGate
 import StateMachines
 

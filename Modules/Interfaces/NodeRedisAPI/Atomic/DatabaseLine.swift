@@ -1,6 +1,6 @@
 import Coordinator
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
 import RedisCommands

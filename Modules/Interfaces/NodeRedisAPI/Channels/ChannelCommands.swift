@@ -1,8 +1,9 @@
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import RedisCommands
 import StateMachines
 

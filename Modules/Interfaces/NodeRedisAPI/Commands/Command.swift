@@ -1,6 +1,6 @@
+import ClusterMessages
 import Coordinator
 import KeyQueries
-import NodeCore
 import NodeGate
 import RedisCommands
 

@@ -1,5 +1,5 @@
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import RedisCommands
 

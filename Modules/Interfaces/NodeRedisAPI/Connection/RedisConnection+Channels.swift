@@ -2,7 +2,7 @@ import ConnectionAdmission
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import RedisCommands
 

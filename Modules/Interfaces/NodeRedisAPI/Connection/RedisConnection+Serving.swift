@@ -3,7 +3,7 @@ import ConnectionAdmission
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
 import RedisCommands

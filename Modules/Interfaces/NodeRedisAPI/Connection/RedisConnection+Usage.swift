@@ -1,6 +1,6 @@
 import ConnectionAdmission
 import NIOCore
-import NodeCore
+import NodeControl
 import RedisCommands
 import StateMachines
 import Synchronization

@@ -1,5 +1,5 @@
+import ClusterMessages
 import Coordinator
-import NodeCore
 import RedisCommands
 
 /// `DBSIZE`: counts the keys of a listing. If that is long, its beginning is a sample, because tokens are uniform.

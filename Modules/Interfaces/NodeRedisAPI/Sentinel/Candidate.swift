@@ -1,5 +1,6 @@
+import ClusterMessages
 import KeyQueries
-import NodeCore
+import NodeControl
 import RedisCommands
 import StateMachines
 

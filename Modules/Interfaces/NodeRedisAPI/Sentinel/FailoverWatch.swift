@@ -1,7 +1,8 @@
+import ClusterMessages
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import ServiceLifecycle
 import StateMachines

@@ -1,6 +1,5 @@
 import ConnectionAdmission
 import NIOCore
-import NodeCore
 import NodeGate
 import NodeMetrics
 import RedisCommands

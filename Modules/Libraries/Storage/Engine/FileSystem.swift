@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// The file system that an engine writes to. This is a protocol so that tests can use a virtual one that tears and
 /// loses writes, corrupts bytes, and fills up.

@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// A record that was read and matches its checksums.
 public struct Record: Hashable, Sendable {

@@ -1,4 +1,4 @@
-public import Ring
+import Ring
 import StateMachines
 
 /// A store of records, whose keys and values are bytes that it does not interpret. An ``ObjectStore`` keeps its objects

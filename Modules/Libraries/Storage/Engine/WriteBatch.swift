@@ -1,4 +1,4 @@
-public import StateMachines
+import StateMachines
 
 /// Puts and drops that become durable and visible together, or not at all.
 public struct WriteBatch: Sendable {

@@ -1,7 +1,7 @@
-public import StateMachines
+import StateMachines
 
 /// Checks the bytes of a sealed segment as they arrive, in pieces of any size. It keeps at most one batch in memory.
-public struct SegmentCheck: Sendable {
+package struct SegmentCheck: Sendable {
     /// A part of the segment that is intact.
     enum Part {
         case header(ByteBuffer)
@@ -15,7 +15,7 @@ public struct SegmentCheck: Sendable {
     private var rest: ByteBuffer? = ByteBuffer()
 
     /// Begins the check of a segment.
-    public init(of segment: SealedSegment) {
+    package init(of segment: SealedSegment) {
         self.segment = segment
     }
 
@@ -26,7 +26,7 @@ public struct SegmentCheck: Sendable {
     }
 
     /// Whether the bytes so far are exactly those of the segment, and every record in them matches its checks.
-    public var isIntact: Bool { intactByteCount == segment.byteCount }
+    package var isIntact: Bool { intactByteCount == segment.byteCount }
 
     /// The number of bytes so far, if they are intact and end with a batch or the header.
     package var intactByteCount: Int? { offset > 0 && rest?.readableBytes == 0 ? offset : nil }
@@ -35,7 +35,7 @@ public struct SegmentCheck: Sendable {
     var isDamaged: Bool { rest.map { offset + $0.readableBytes >= segment.byteCount && !isIntact } ?? true }
 
     /// Adds the next bytes, and checks the batches that they complete. O(bytes), amortized.
-    public mutating func append(_ bytes: ByteBuffer) {
+    package mutating func append(_ bytes: ByteBuffer) {
         append(bytes) { _ in }
     }
 

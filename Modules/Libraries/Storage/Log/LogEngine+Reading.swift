@@ -1,4 +1,4 @@
-public import Ring
+import Ring
 import StateMachines
 import Synchronization
 

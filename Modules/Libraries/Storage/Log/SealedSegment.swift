@@ -1,29 +1,29 @@
 import Hashing
-public import StateMachines
+import StateMachines
 
 /// A segment of a snapshot. Its bytes never change, so a backup has to copy them only once.
-public struct SealedSegment: Hashable, Sendable {
+package struct SealedSegment: Hashable, Sendable {
     /// The maximum size of a segment in bytes: the largest batch, and the headers.
-    public static let byteLimit = (1 << 30) + (4 << 10)
+    package static let byteLimit = (1 << 30) + (4 << 10)
     /// The maximum number of segments in a store.
-    public static let countLimit = Manifest.segmentLimit
+    package static let countLimit = Manifest.segmentLimit
     private static let tailByteCount = 4 << 10
 
     /// The segment's number in its store.
-    public let number: UInt32
+    package let number: UInt32
     let nonce: UInt64
     /// The number of bytes that belong to the log. The file may be longer.
-    public let byteCount: Int
+    package let byteCount: Int
     /// A hash of the nonce, the length and the last bytes. The number alone does not identify the content, because a
     /// start may continue the last segment, and a restored disk may continue it differently.
-    public let fingerprint: UInt64
+    package let fingerprint: UInt64
 
     /// The name of the file in the directory of the store or the snapshot.
-    public var fileName: String { FileName.segment(number) }
+    package var fileName: String { FileName.segment(number) }
 
     /// Returns the segments of the snapshot in a directory (``StorageEngine/snapshot(into:)``), oldest first. Reads the
     /// end of each.
-    public static func list(in directory: String, on fileSystem: any FileSystem) throws(StorageFailure) -> [Self] {
+    package static func list(in directory: String, on fileSystem: any FileSystem) throws(StorageFailure) -> [Self] {
         let file = try fileSystem.openFile(directory + "/" + FileName.manifest)
         var bytes = try file.read(try file.byteCount(), at: 0)
         guard let manifest = try? Manifest(decoding: &bytes) else { throw .damaged }
@@ -53,13 +53,13 @@ public struct SealedSegment: Hashable, Sendable {
     }
 
     /// Writes the number in 4 bytes, the nonce and the fingerprint in 8 each, and the length as a varint.
-    public func encode(into buffer: inout ByteBuffer) {
+    package func encode(into buffer: inout ByteBuffer) {
         buffer.writeMultipleIntegers(number, nonce, fingerprint)
         buffer.writeVarint(UInt64(byteCount))
     }
 
     /// Reads what ``encode(into:)`` wrote.
-    public init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
+    package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         number = try buffer.decodeInteger("segment number")
         guard number < .max else { throw .invalid("segment number") }
         nonce = try buffer.decodeInteger("segment nonce")

@@ -8,7 +8,7 @@ import StateMachines
 ///     checksum   8 bytes, over the content, seeded with its length
 ///     length     4 bytes
 ///     content
-public struct CheckedFile: Sendable {
+package struct CheckedFile: Sendable {
     private static let magic: UInt32 = 0x5453_4631
     private static let byteLimit = 64 << 20
 
@@ -17,14 +17,14 @@ public struct CheckedFile: Sendable {
     let fileSystem: any FileSystem
 
     /// Creates the description of the file at `path`, which is in `directory`.
-    public init(path: String, directory: String, fileSystem: any FileSystem) {
+    package init(path: String, directory: String, fileSystem: any FileSystem) {
         self.path = path
         self.directory = directory
         self.fileSystem = fileSystem
     }
 
     /// Returns the content, or `nil` if the file does not exist. Throws if it is damaged.
-    public func read() throws(StorageFailure) -> ByteBuffer? {
+    package func read() throws(StorageFailure) -> ByteBuffer? {
         let file: any StorageFile
         do {
             file = try fileSystem.openFile(path)
@@ -42,7 +42,7 @@ public struct CheckedFile: Sendable {
     }
 
     /// Replaces the content.
-    public func replace(with content: ByteBuffer) throws(StorageFailure) {
+    package func replace(with content: ByteBuffer) throws(StorageFailure) {
         let draft = path + ".new"
         do {
             try fileSystem.unlink(draft)

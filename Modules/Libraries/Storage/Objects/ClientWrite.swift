@@ -1,8 +1,8 @@
-public import Causality
-public import StateMachines
+import Causality
+import StateMachines
 
 /// A client's write, as a node passes it to its store.
-public struct ClientWrite: Sendable {
+package struct ClientWrite: Sendable {
     /// What a store does with a write. Only writes without a context have more than the first stage.
     package enum Stage: Sendable {
         /// The coordinator checks the write, and gives it a dot and a timestamp.
@@ -59,49 +59,49 @@ public struct ClientWrite: Sendable {
         set { ownBox().fields.lacksMajority = newValue }
     }
     /// The key's token.
-    public var token: UInt64 {
+    package var token: UInt64 {
         get { box.fields.token }
         set { ownBox().fields.token = newValue }
     }
     /// The key.
-    public var key: ByteBuffer {
+    package var key: ByteBuffer {
         get { box.fields.key }
         set { ownBox().fields.key = newValue }
     }
     /// The new value, or a tombstone.
-    public var content: Sibling.Content {
+    package var content: Sibling.Content {
         get { box.fields.content }
         set { ownBox().fields.content = newValue }
     }
     /// The writes that the client has seen.
-    public var seeing: WriteContext {
+    package var seeing: WriteContext {
         get { box.fields.seeing }
         set { ownBox().fields.seeing = newValue }
     }
     /// The condition that the local copy has to meet.
-    public var precondition: Precondition {
+    package var precondition: Precondition {
         get { box.fields.precondition }
         set { ownBox().fields.precondition = newValue }
     }
     /// When the value expires.
-    public var expiry: Expiry {
+    package var expiry: Expiry {
         get { box.fields.expiry }
         set { ownBox().fields.expiry = newValue }
     }
     /// What other replicas have of the key. If the local copy is damaged or lost, the write is rejected without this:
     /// the new copy would lack earlier writes, but look complete.
-    public var recovered: Object? {
+    package var recovered: Object? {
         get { box.fields.recovered }
         set { ownBox().fields.recovered = newValue }
     }
     /// The generation under which ``recovered`` was read, or the object of the stages `informed` and `replica`.
-    public var generation: ReapGeneration {
+    package var generation: ReapGeneration {
         get { box.fields.generation }
         set { ownBox().fields.generation = newValue }
     }
     /// The last instant at which the write may be prepared. After it, the client may have been told that the outcome is
     /// unknown, and other writes may have followed. The caller of ``ObjectStore/prepare(_:wall:)`` checks it.
-    public var latest: Instant {
+    package var latest: Instant {
         get { box.fields.latest }
         set { ownBox().fields.latest = newValue }
     }
@@ -118,7 +118,7 @@ public struct ClientWrite: Sendable {
     }
 
     /// Creates a write from its parts.
-    public init(
+    package init(
         token: UInt64, key: ByteBuffer, content: Sibling.Content, seeing: WriteContext,
         precondition: Precondition = .none, expiry: Expiry = .never, recovered: Object? = nil,
         generation: ReapGeneration = .first, latest: Instant = .distantFuture

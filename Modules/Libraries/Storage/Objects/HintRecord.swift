@@ -1,22 +1,22 @@
-public import StateMachines
+import StateMachines
 
 /// A hint as it is stored: an owner or holder of a key, the *recipient*, lacks this node's copy of it. The copy itself
 /// is in the space ``Space/objects``.
 ///
 /// The engine's key consists of the recipient's 16 bytes and the key. It is stored under the token of the key, so the
 /// hints and objects of a partition are in the same token range.
-public struct HintRecord: Hashable, Sendable {
+package struct HintRecord: Hashable, Sendable {
     /// The node that lacks the copy.
-    public let recipient: NodeID
+    package let recipient: NodeID
     /// The key's token.
-    public let token: UInt64
+    package let token: UInt64
     /// The key.
-    public let key: ByteBuffer
+    package let key: ByteBuffer
     /// The sequence number of the hint. If the hint is renewed, it gets a higher one.
-    public let sequence: UInt64
+    package let sequence: UInt64
 
     /// Creates a hint from its parts.
-    public init(recipient: NodeID, token: UInt64, key: ByteBuffer, sequence: UInt64) {
+    package init(recipient: NodeID, token: UInt64, key: ByteBuffer, sequence: UInt64) {
         self.recipient = recipient
         self.token = token
         self.key = key

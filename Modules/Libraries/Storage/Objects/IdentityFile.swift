@@ -1,31 +1,31 @@
-public import Hashing
-public import StateMachines
+import Hashing
+import StateMachines
 
 /// The identity of a node, and the numbers that it must not use again. It is created with the data directory, and kept
 /// across restarts.
-public struct NodeIdentity: Hashable, Sendable {
+package struct NodeIdentity: Hashable, Sendable {
     /// The node's identity. It is random, so a node with an erased disk is a new one.
-    public var node: NodeID
+    package var node: NodeID
     /// The actor of the node's dots: the node itself, until its data was rolled back to an older state and it needs a
     /// new actor.
-    public var actor: NodeID
+    package var actor: NodeID
     /// The name of the node's cluster. A node cannot join another cluster with the same data.
-    public var cluster: String
+    package var cluster: String
     /// The number of partitions in the cluster, which never changes.
-    public var partitions: UInt32
+    package var partitions: UInt32
     /// The number of replicas of each key in the cluster.
-    public var replicas: UInt32
+    package var replicas: UInt32
     /// The cluster ID, which distinguishes this cluster from others with the same name.
-    public var clusterID: UInt64
+    package var clusterID: UInt64
     /// The hash function that maps keys to tokens in the cluster.
-    public var hash: KeyHash
+    package var hash: KeyHash
     /// All epochs that were used are below this one.
-    public var epochBound: UInt64
+    package var epochBound: UInt64
     /// A record with an epoch below this one may lack dots that were issued. It is older than an unclean stop, a failed
     /// commit, or a change of actor, and a clean stop since then does not make it complete.
-    public var epochFloor: UInt64
+    package var epochFloor: UInt64
     /// The highest incarnation that the node has announced by gossip.
-    public var incarnation: UInt64
+    package var incarnation: UInt64
     /// Whether the store may have objects with a register. Releases up to 0.3 do not open it then, because they would
     /// take these for damaged.
     package var hasRegisters = false
@@ -34,7 +34,7 @@ public struct NodeIdentity: Hashable, Sendable {
     package var hasGroups: Bool = false
 
     /// Creates the identity of a new data directory.
-    public init(
+    package init(
         node: NodeID, cluster: String, partitions: UInt32, replicas: UInt32, clusterID: UInt64, hash: KeyHash = .murmur3
     ) {
         self.node = node
@@ -50,7 +50,7 @@ public struct NodeIdentity: Hashable, Sendable {
     }
 
     /// The maximum length of a cluster's name, in bytes.
-    public static let clusterByteLimit = 64
+    package static let clusterByteLimit = 64
 
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeNodeID(node)
@@ -91,15 +91,16 @@ public struct NodeIdentity: Hashable, Sendable {
 /// The file with the identity. It is replaced as a whole, and an update takes effect once it is synced.
 ///
 /// Only one thread at a time may use it.
-public final class IdentityFile {
+package final class IdentityFile {
     /// The content of the file.
-    public private(set) var identity: NodeIdentity
+    package private(set) var identity: NodeIdentity
 
     private let file: CheckedFile
 
     /// Returns the identity in a data directory, or `nil` if there is none yet. If the file exists but cannot be read,
     /// this is an error: a node must not forget its identity.
-    public static func open(in directory: String, on fileSystem: any FileSystem) throws(StorageFailure) -> IdentityFile?
+    package static func open(in directory: String, on fileSystem: any FileSystem) throws(StorageFailure)
+        -> IdentityFile?
     {
         let file = CheckedFile(path: directory + "/identity", directory: directory, fileSystem: fileSystem)
         guard var content = try file.read() else { return nil }
@@ -111,7 +112,7 @@ public final class IdentityFile {
     }
 
     /// Stores the identity in a new data directory.
-    public static func create(
+    package static func create(
         _ identity: NodeIdentity, in directory: String, on fileSystem: any FileSystem
     ) throws(StorageFailure) -> IdentityFile {
         let file = CheckedFile(path: directory + "/identity", directory: directory, fileSystem: fileSystem)
@@ -126,7 +127,7 @@ public final class IdentityFile {
     }
 
     /// Changes the identity. It is on disk when this returns, and unchanged if this throws.
-    public func update(_ change: (inout NodeIdentity) -> Void) throws(StorageFailure) {
+    package func update(_ change: (inout NodeIdentity) -> Void) throws(StorageFailure) {
         var changed = identity
         change(&changed)
         var content = ByteBuffer()

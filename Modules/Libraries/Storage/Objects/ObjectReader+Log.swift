@@ -1,18 +1,18 @@
-public import StateMachines
+import StateMachines
 
 /// Reading in the order of the log, which is fast but may leave out objects.
 extension ObjectReader {
     /// The number of bytes in the log, including those of replaced records. O(segments).
-    public var logByteCount: Int { engine.statistics.logBytes }
+    package var logByteCount: Int { engine.statistics.logBytes }
 
     /// Divides the log into at most `count` ranges (``StorageEngine/logRanges(count:)``).
-    public func logRanges(count: Int) -> [Range<UInt64>] {
+    package func logRanges(count: Int) -> [Range<UInt64>] {
         engine.logRanges(count: count)
     }
 
     /// Passes the keys and the encoded objects at the start of a range of the log to `body`, and returns the rest of
     /// the range (``StorageEngine/readLog(_:byteLimit:recordLimit:where:)``). The objects match their checksums.
-    public func readLog(
+    package func readLog(
         _ range: Range<UInt64>, byteLimit: Int, entryLimit: Int, where isWanted: (_ token: UInt64) -> Bool,
         _ body: (_ key: ByteBuffer, _ encodedObject: ByteBuffer) -> Void
     ) throws(StorageFailure) -> Range<UInt64> {

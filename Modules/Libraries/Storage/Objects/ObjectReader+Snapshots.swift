@@ -3,16 +3,16 @@ import StateMachines
 /// Snapshots of a store, and copies of them.
 extension ObjectReader {
     /// Takes a snapshot of the store (``StorageEngine/snapshot(into:)``). Waits for the write in progress.
-    public func snapshot(into directory: String) throws(StorageFailure) {
+    package func snapshot(into directory: String) throws(StorageFailure) {
         try engine.snapshot(into: directory)
     }
 
     /// Whether another segment of new values would reach into the disk's reserve. Waits for the write in progress.
-    public var isShortOfSpace: Bool { !engine.hasRoom(for: engine.batchByteLimit, .write) }
+    package var isShortOfSpace: Bool { !engine.hasRoom(for: engine.batchByteLimit, .write) }
 
     /// Opens copies of a snapshot's segments, oldest first, and never writes to them. Reads all of them to build the
     /// index. If some are damaged or missing, the reader has the intact records.
-    public init(
+    package init(
         copies: [(segment: SealedSegment, path: String)], on fileSystem: any FileSystem
     ) throws(StorageFailure) {
         var configuration = LogEngine.Configuration()

@@ -1,10 +1,10 @@
-public import Causality
+import Causality
 import PlantedBugs
-public import Ring
-public import StateMachines
+import Ring
+import StateMachines
 
 /// Reads objects and hints. Any number of threads can use it, at the same time as the one that writes.
-public struct ObjectReader: Sendable {
+package struct ObjectReader: Sendable {
     let engine: any StorageEngine
     /// The same, if it has a log.
     let logEngine: LogEngine?
@@ -13,13 +13,13 @@ public struct ObjectReader: Sendable {
     package let changes: ChangeLog = ChangeLog()
 
     /// Creates a reader of the objects in `engine`.
-    public init(engine: any StorageEngine) {
+    package init(engine: any StorageEngine) {
         self.engine = engine
         logEngine = engine as? LogEngine
     }
 
     /// The result of a read that may not touch the disk.
-    public enum CachedObject: Equatable, Sendable {
+    package enum CachedObject: Equatable, Sendable {
         /// The copy was in memory.
         case found(Object)
         /// There is no copy.
@@ -29,21 +29,21 @@ public struct ObjectReader: Sendable {
     }
 
     /// One key in a range of tokens.
-    public struct Entry: Equatable, Sendable {
+    package struct Entry: Equatable, Sendable {
         /// The key's token.
-        public var token: UInt64
+        package var token: UInt64
         /// The key.
-        public var key: ByteBuffer
+        package var key: ByteBuffer
         /// The whole copy.
-        public var object: Object
+        package var object: Object
         /// The hash of the key, the context and the live dots.
-        public var hash: UInt64
+        package var hash: UInt64
     }
 
     /// Returns the local copy of a key, or `nil` if there never was one. Throws ``StorageFailure/damaged`` if that is
     /// unknown, because the copy is damaged or may be among the lost records, and ``StorageFailure/busy`` if the
     /// store ``isSuspended``.
-    public func read(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
+    package func read(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
         guard !isSuspended || PlantedBug.suspendedStoreIsRead.isPlanted else { throw .busy }
         // Get this before the record, because the loss may be cleared between the two, once the missing records have
         // been recovered.
@@ -74,18 +74,18 @@ public struct ObjectReader: Sendable {
     }
 
     /// Returns the context of the local copy of a key, or `nil` if there is none. Does not decode its values.
-    public func context(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CausalContext? {
+    package func context(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CausalContext? {
         guard var value = try engine.intact(.objects, token: token, key: key)?.value else { return nil }
         return try? ObjectRecord.context(decoding: &value)
     }
 
     /// Returns the local copy of a key, or `nil` if there is none or it is damaged.
-    public func intact(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
+    package func intact(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Object? {
         try engine.intact(.objects, token: token, key: key).flatMap { Self.object(in: $0) }
     }
 
     /// Reads as ``read(token:key:)`` does, but does not touch the disk.
-    public func readIfCached(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CachedObject {
+    package func readIfCached(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CachedObject {
         guard !isSuspended else { throw .busy }
         let loss = engine.lossSequence
         return switch try engine.getIfCached(.objects, token: token, key: key) {
@@ -101,19 +101,19 @@ public struct ObjectReader: Sendable {
     }
 
     /// Returns the entries of one token in the index, at most 64. Nearly always, there is at most one.
-    public func entries(of token: UInt64) -> [IndexEntry] {
+    package func entries(of token: UInt64) -> [IndexEntry] {
         engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
     }
 
     /// Returns the objects of these entries in the same order. One is `nil` if it was replaced or dropped in the
     /// meantime, or cannot be read.
-    public func objects(of entries: [IndexEntry], in space: Space = .objects) throws(StorageFailure) -> [Entry?] {
+    package func objects(of entries: [IndexEntry], in space: Space = .objects) throws(StorageFailure) -> [Entry?] {
         try engine.readEach(entries, in: space).map(Self.entry(in:))
     }
 
     /// Returns the object of an entry, or `nil` if it was replaced or dropped in the meantime, or is damaged. Throws if
     /// the disk fails to read it, unless the engine has given it up.
-    public func object(of entry: IndexEntry) throws(StorageFailure) -> Entry? {
+    package func object(of entry: IndexEntry) throws(StorageFailure) -> Entry? {
         Self.entry(in: try engine.read([entry], in: .objects)[0])
     }
 
@@ -123,23 +123,23 @@ public struct ObjectReader: Sendable {
     }
 
     /// Starts to load the first `limit` objects of a token range into memory, and does not wait for them.
-    public func preload(tokens: ClosedRange<UInt64>, limit: Int) {
+    package func preload(tokens: ClosedRange<UInt64>, limit: Int) {
         engine.prefetch(engine.scan(.objects, tokens: tokens, after: nil, limit: limit), in: .objects)
     }
 
     /// Returns how many keys a range of tokens has, and their size on disk.
-    public func usage(of tokens: ClosedRange<UInt64>) -> SpaceUsage {
+    package func usage(of tokens: ClosedRange<UInt64>) -> SpaceUsage {
         engine.usage(of: .objects, tokens: tokens)
     }
 
     /// Returns the digest and the size of each partition. O(1) for the token space of the ``ObjectStore``.
-    public func summaries(in space: TokenSpace) -> [PartitionSummary] {
+    package func summaries(in space: TokenSpace) -> [PartitionSummary] {
         engine.summaries(in: space)
     }
 
     /// Returns hints for one recipient in the order of tokens, from a token on, and the token to continue from, or
     /// `nil` at the end. Looks at about `limit` hints of all recipients. Returns all hints of a token or none.
-    public func hints(
+    package func hints(
         for recipient: NodeID, from token: UInt64, limit: Int
     ) throws(StorageFailure) -> (hints: [HintRecord], next: UInt64?) {
         let (entries, next) = page(of: .hints, tokens: token...UInt64.max, limit: limit)
@@ -166,7 +166,7 @@ public struct ObjectReader: Sendable {
 
     /// Returns all recipients for which there are hints, sorted by identity. A recipient is missing if none of its
     /// hints can be read. O(hints).
-    public func hintRecipients() throws(StorageFailure) -> [NodeID] {
+    package func hintRecipients() throws(StorageFailure) -> [NodeID] {
         var recipients: [UInt64: NodeID] = [:]
         var token: UInt64? = 0
         while let from = token {
@@ -180,26 +180,26 @@ public struct ObjectReader: Sendable {
     }
 
     /// Returns the recipients of the hints with a token that can be read, at most 64.
-    public func hintRecipients(of token: UInt64) throws(StorageFailure) -> [NodeID] {
+    package func hintRecipients(of token: UInt64) throws(StorageFailure) -> [NodeID] {
         try engine.readEach(engine.scan(.hints, tokens: token...token, after: nil, limit: 64), in: .hints)
             .compactMap { $0.flatMap(HintRecord.init)?.recipient }
     }
 
     /// Whether records may be missing, so that no partition is certain to be complete.
-    public var mayLackRecords: Bool { engine.lossSequence > 0 }
+    package var mayLackRecords: Bool { engine.lossSequence > 0 }
 
     /// The number of records that are known to be damaged. If others may be lost without a trace, or the start could
     /// not read them, it is at least 1.
-    public var damagedRecords: Int {
+    package var damagedRecords: Int {
         max(engine.statistics.damagedRecords, isComplete ? 0 : 1)
     }
 
     /// The number of hints, for all recipients.
-    public var hintCount: Int { engine.usage(of: .hints, tokens: 0...UInt64.max).records }
+    package var hintCount: Int { engine.usage(of: .hints, tokens: 0...UInt64.max).records }
 
     /// Returns index entries from the start of a token range, about `limit` of them, and the token to
     /// continue from, or `nil` at the end of the range. Returns all entries of a token or none.
-    public func page(
+    package func page(
         of space: Space = .objects, tokens: ClosedRange<UInt64>, limit: Int
     ) -> (entries: [IndexEntry], next: UInt64?) {
         var entries = engine.scan(space, tokens: tokens, after: nil, limit: limit)

@@ -78,7 +78,7 @@ extension StoreRefusal {
 extension ObjectStore {
     /// Returns the record of an object without the bytes of its values (``LogEngine/Configuration/shrink``), or `nil`
     /// if one of them has not expired by this time, in seconds since 1970, or if there are no bytes to remove.
-    public static func shrunk(_ value: ByteBuffer, in space: Space, endedBy time: UInt32) -> ByteBuffer? {
+    package static func shrunk(_ value: ByteBuffer, in space: Space, endedBy time: UInt32) -> ByteBuffer? {
         var value = value
         guard space == .objects, var record = try? ObjectRecord(decoding: &value),
             let object = record.object.shrunk(at: UInt64(time) * 1000)

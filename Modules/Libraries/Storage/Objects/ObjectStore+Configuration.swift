@@ -1,25 +1,25 @@
-public import Causality
-public import Ring
+import Causality
+import Ring
 
 extension ObjectStore {
     /// The configuration of a store.
-    public struct Configuration: Sendable {
+    package struct Configuration: Sendable {
         /// Whether commits wait for the disk.
-        public var durability: Durability
+        package var durability: Durability
         /// The limits that clients' writes must not exceed.
-        public var limits: SiblingLimits
+        package var limits: SiblingLimits
         /// The maximum number of hints. Beyond it, whole partitions are marked.
-        public var hintLimit: Int
+        package var hintLimit: Int
         /// The default ``hintLimit``.
-        public static let standardHintLimit: Int = 1_000_000
+        package static let standardHintLimit: Int = 1_000_000
         /// The division of the tokens into partitions, which are marked as a whole if there are too many hints.
-        public var tokenSpace: TokenSpace
+        package var tokenSpace: TokenSpace
         /// Whether no client's write is accepted before ``acceptWrites()``. A node that has peers first asks them
         /// whether its data was rolled back.
-        public var rejectsWritesAtStart: Bool
+        package var rejectsWritesAtStart: Bool
 
         /// Creates a configuration from its parts.
-        public init(
+        package init(
             durability: Durability = .sync, limits: SiblingLimits = SiblingLimits(),
             hintLimit: Int = Self.standardHintLimit, tokenSpace: TokenSpace, rejectsWritesAtStart: Bool = false
         ) {

@@ -1,7 +1,7 @@
 import Causality
 import Hashing
-public import Ring
-public import StateMachines
+import Ring
+import StateMachines
 import Synchronization
 
 /// The objects and hints of one node, in a storage engine. It merges copies from other replicas, gives each client's
@@ -20,9 +20,9 @@ import Synchronization
 ///   group is dropped in any state.
 /// - After a batch could not be stored, no client's write is accepted until one as large is. Until then, this node's
 ///   copies may lack writes that other replicas have, so limits that are checked against these copies would not hold.
-public final class ObjectStore {
+@usableFromInline package final class ObjectStore {
     /// Reads objects on any thread.
-    public let reader: ObjectReader
+    package let reader: ObjectReader
 
     /// The keys that ``noteHeads(_:)`` has named.
     package private(set) var headKeys: [ByteBuffer] = []
@@ -46,7 +46,7 @@ public final class ObjectStore {
     /// Unless the last stop was clean and nothing is damaged, every key gets a fresh epoch before its next dot, because
     /// an unsynced dot may have been sent before it was lost. This applies to a key until it gets one, even after
     /// further clean stops.
-    public init(
+    package init(
         engine: any StorageEngine, identity: IdentityFile, configuration: Configuration
     ) throws(StorageFailure) {
         self.engine = engine
@@ -83,15 +83,15 @@ public final class ObjectStore {
     }
 
     /// The tokens and partitions of keys.
-    public var tokenSpace: TokenSpace { configuration.tokenSpace }
+    package var tokenSpace: TokenSpace { configuration.tokenSpace }
 
     // MARK: - Batches
 
     /// How many tokens to pass to ``prefetch(_:)`` at a time.
-    public static let prefetchCount = TokenIndex.prefetchCount
+    @usableFromInline package static let prefetchCount = TokenIndex.prefetchCount
 
     /// Speeds up the operations on these objects that are prepared next (``StorageEngine/prefetchIndex(_:)``).
-    public func prefetch(_ tokens: [UInt64]) {
+    package func prefetch(_ tokens: [UInt64]) {
         engine.prefetchIndex(tokens)
     }
 
@@ -99,7 +99,7 @@ public final class ObjectStore {
     ///
     /// - Parameter wall: The wall time in milliseconds since 1970. It is used for timestamps and expiry, never for
     ///   causality.
-    public func prepare(_ operation: consuming StoreOperation, wall: UInt64) -> PreparedOperation {
+    package func prepare(_ operation: consuming StoreOperation, wall: UInt64) -> PreparedOperation {
         do throws(StorageFailure) {
             switch consume operation {
             case .write(let write):
@@ -219,7 +219,7 @@ public final class ObjectStore {
     /// gets a fresh epoch before its next dot, as after an unclean stop. Clients' writes are rejected until a batch or
     /// a probe of the same size is stored; copies from other replicas are still merged. The marks stay in force, and
     /// are stored with the next batch. So are those in place of lost hints (``takePartitionsOfLostHints()``).
-    public func commit() throws(StorageFailure) {
+    package func commit() throws(StorageFailure) {
         defer { batch.removeAll() }
         // After a failure, new keys are written until the reserved epochs are used up, and each commit tries again.
         try? writer.epochs.reserveIfDue()
@@ -256,16 +256,16 @@ public final class ObjectStore {
     package var onAwaitedChange: (() -> Void)?
 
     /// The size of the batch so far. The caller commits before it gets too large.
-    public var batchByteCount: Int { batch.byteCount }
+    package var batchByteCount: Int { batch.byteCount }
 
     /// The size up to which batches suit the engine, in bytes.
-    public var batchByteLimit: Int { engine.batchByteLimit }
+    package var batchByteLimit: Int { engine.batchByteLimit }
 
     /// The number of records that the batch writes.
-    public var batchOperationCount: Int { batch.records.count }
+    package var batchOperationCount: Int { batch.records.count }
 
     /// Whether a commit would write nothing.
-    public var isBatchEmpty: Bool { batch.records.isEmpty && !hints.hasUnwrittenMarks && !gate.isProbeDue }
+    package var isBatchEmpty: Bool { batch.records.isEmpty && !hints.hasUnwrittenMarks && !gate.isProbeDue }
 
     /// The values that the batch will store for objects, or `nil` for those that it drops. The model checker compares
     /// states by them.
@@ -287,11 +287,11 @@ public final class ObjectStore {
     // MARK: - Whether clients may write
 
     /// The failure of a batch, until one as large is stored. In the meantime, no client's write is accepted.
-    public var failing: StorageFailure? { gate.failure?.reason }
+    package var failing: StorageFailure? { gate.failure?.reason }
 
     /// Whether the disk had too little space for a client's write when this was last checked. Such writes are rejected,
     /// but nothing has failed.
-    public var isOutOfRoom: Bool { gate.missingRoom != nil }
+    package var isOutOfRoom: Bool { gate.missingRoom != nil }
 
     /// How short of memory the node is. Its driver measures that.
     package var memoryPressure: MemoryPressure {
@@ -300,7 +300,7 @@ public final class ObjectStore {
     }
 
     /// Starts to accept clients' writes, if ``Configuration/rejectsWritesAtStart`` has prevented it.
-    public func acceptWrites() {
+    package func acceptWrites() {
         gate.open()
     }
 
@@ -308,7 +308,7 @@ public final class ObjectStore {
     /// backup, or a clone of the disk): the node may already have issued the next dots of the old actor.
     ///
     /// No client's write is accepted until the actor is on disk. Each commit tries to store it again.
-    public func take(actor: NodeID) {
+    package func take(actor: NodeID) {
         gate.awaitActor(actor)
         storeAwaitedActor()
     }
@@ -320,12 +320,12 @@ public final class ObjectStore {
 
     /// Writes a record without a meaning, as large as the largest failed batch, and drops it, to find out whether the
     /// disk accepts writes again. Does not change the batch.
-    public func probe() throws(StorageFailure) {
+    package func probe() throws(StorageFailure) {
         try diskProbe.run(on: engine, durability: configuration.durability, for: &gate)
     }
 
     /// Checks whether the disk has space for clients' writes again, even if there are none at the moment.
-    public func checkFreeSpace() {
+    package func checkFreeSpace() {
         guard let byteCount = gate.missingRoom else { return }
         gate.checkedRoom(for: byteCount, found: batch.hasRoom(for: byteCount, .write))
     }
@@ -333,18 +333,18 @@ public final class ObjectStore {
     // MARK: - Hints and marks
 
     /// The marks: partitions that have to be sent to a recipient, sorted by recipient and partition.
-    public var dirtyPartitions: [DirtyPartition] { hints.dirtyPartitions }
+    package var dirtyPartitions: [DirtyPartition] { hints.dirtyPartitions }
 
     /// Marks a partition for a recipient, because a hint cannot be stored. An existing mark gets a new generation, so
     /// that a transfer that is in progress does not remove it.
-    public func markDirty(_ partition: PartitionID, for recipient: NodeID) -> DirtyPartition {
+    package func markDirty(_ partition: PartitionID, for recipient: NodeID) -> DirtyPartition {
         hints.mark(partition, for: recipient, in: &batch)
     }
 
     /// Returns the partitions that were marked since the last call, because a failed commit has lost some of their
     /// hints. They have to be sent to their recipients as all marked ones. Each is named once, in the order in which
     /// they were marked.
-    public func takePartitionsOfLostHints() -> [DirtyPartition] {
+    package func takePartitionsOfLostHints() -> [DirtyPartition] {
         hints.takePartitionsOfLostHints()
     }
 
@@ -364,14 +364,14 @@ public final class ObjectStore {
 
     /// How many damaged or lost copies were rebuilt from another replica's copy. A rebuilt copy may lack writes that
     /// only a third replica has, until it is repaired.
-    public var rebuiltCopies: Int { writer.rebuiltCopies }
+    package var rebuiltCopies: Int { writer.rebuiltCopies }
 
     /// Whether records may be missing, so that no partition is certain to be complete.
-    public var mayLackRecords: Bool { reader.mayLackRecords }
+    package var mayLackRecords: Bool { reader.mayLackRecords }
 
     /// Notes that the missing records have been recovered or given up. The next commit drops the pages of groups
     /// that are still damaged.
-    public func forgetLoss() throws(StorageFailure) {
+    package func forgetLoss() throws(StorageFailure) {
         let wasComplete = reader.isComplete
         if !wasComplete { reader.countForgetting() }
         try engine.forgetLoss()
@@ -396,12 +396,12 @@ public final class ObjectStore {
 
     /// Writes the generation again with the next batch, if its record is among the damaged ones. No other node could
     /// restore it.
-    public func restoreGeneration(damagedIn reports: [SegmentDamage]) {
+    package func restoreGeneration(damagedIn reports: [SegmentDamage]) {
         generation.restore(damagedIn: reports, into: &batch)
     }
 
     /// Sets the time up to which values have certainly expired, in seconds since 1970.
-    public func noteExpiry(upTo time: UInt32) {
+    package func noteExpiry(upTo time: UInt32) {
         reader.shared.endedBy.store(time, ordering: .relaxed)
     }
 

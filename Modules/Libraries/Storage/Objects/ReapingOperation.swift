@@ -1,8 +1,8 @@
-public import Causality
+import Causality
 import StateMachines
 
 /// A change to an ``ObjectStore`` for the reaping of tombstones.
-public enum ReapingOperation: Sendable {
+package enum ReapingOperation: Sendable {
     /// Moves to a generation, and ends a suspension. The batch is synced, whatever the configured durability.
     case enter(ReapGeneration)
     /// Stops serving and accepting copies (``ObjectReader/isSuspended``).

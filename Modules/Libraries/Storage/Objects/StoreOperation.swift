@@ -1,9 +1,9 @@
-public import Causality
-public import Ring
-public import StateMachines
+import Causality
+import Ring
+import StateMachines
 
 /// A write to the object store.
-public enum StoreOperation: Sendable {
+package enum StoreOperation: Sendable {
     /// A client's write. Its coordinator's store adds it to the local copy, with a new dot. One without a context also
     /// goes to the stores of the other replicas, which check what it has missed.
     case write(ClientWrite)
@@ -21,7 +21,7 @@ public enum StoreOperation: Sendable {
     indirect case reaping(ReapingOperation)
 
     /// The token of the object that a write, merge or drop looks up, or `nil` for other operations.
-    public var objectToken: UInt64? {
+    package var objectToken: UInt64? {
         switch self {
         case .write(let write): write.token
         case .merge(let token, _, _, _), .dropIfUnchanged(let token, _): token
@@ -31,7 +31,7 @@ public enum StoreOperation: Sendable {
 }
 
 /// The result of adding an operation to the batch. It is stored when the batch is.
-public enum PreparedOperation: Equatable, Sendable {
+package enum PreparedOperation: Equatable, Sendable {
     /// A client's write has this dot, and the object is to be sent on. The coordinator sends the whole object to the
     /// other replicas. At such a replica, it means that the local copy has writes which that one has not seen.
     case written(object: Object, dot: Dot)
@@ -50,7 +50,7 @@ public enum PreparedOperation: Equatable, Sendable {
 }
 
 /// The reason why the store rejects an operation. Nothing of it was written.
-public enum StoreRefusal: Error, Hashable, Sendable {
+package enum StoreRefusal: Error, Hashable, Sendable {
     /// The precondition does not hold.
     case preconditionFailed
     /// The write would make the object exceed a limit.

@@ -1,6 +1,6 @@
 import ArchivePlaces
 import ClusterArchive
-import NodeCore
+import NodeRequests
 import NodeSecurity
 import RedisCommands
 import Ring
@@ -39,7 +39,8 @@ final class ArchiveDriver: Sendable {
             let port = LocalArchiverPort(to: node, security: security, on: loop, observer: observer)
             let archiver = Archiver(settings, node: port, bucket: bucket, scheduler: loop)
             let election = ArchiverElection(of: archiver) {
-                ArchiverChoice(in: node.control.publishedView.withLock { $0 })
+                let view: ClusterView = node.control.publishedView.withLock { $0 }
+                return ArchiverChoice(at: view.own, in: view.ring, isReachable: view.isReachable)
             } changed: { role in
                 self.observer.noteNewRole()
                 self.tableBackups.note(role)

@@ -1,7 +1,9 @@
 import ClusterArchive
+import ClusterMessages
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
 import Standby
 import StateMachines

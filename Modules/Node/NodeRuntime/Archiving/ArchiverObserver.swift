@@ -1,6 +1,6 @@
 import ClusterArchive
+import ClusterMessages
 import Logging
-import NodeCore
 import NodeMetrics
 import StateMachines
 import Synchronization

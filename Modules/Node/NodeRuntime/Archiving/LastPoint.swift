@@ -1,8 +1,9 @@
-import ClusterAdministration
 import ClusterArchive
+import ClusterMessages
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
 import Standby
 import StateMachines

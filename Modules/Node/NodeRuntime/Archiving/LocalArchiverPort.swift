@@ -4,8 +4,9 @@ import ClusterArchive
 import Coordinator
 import GroupSnapshots
 import KeyQueries
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import NodeSecurity
 import Ring
 import RowGroups

@@ -4,12 +4,12 @@ import DynamoProtocol
 import FoundationEssentials
 import GroupSnapshots
 import NIOCore
-import NodeCore
 import NodeGate
+import NodeRequests
 import Ring
 import RowGroups
+import Standby
 import Synchronization
-import TableBackups
 import TableEngine
 
 /// Runs a node's `TableBackupDesk` on the archiver's loop.

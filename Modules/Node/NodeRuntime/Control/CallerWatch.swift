@@ -1,5 +1,4 @@
 import Gossip
-import NodeCore
 import RPC
 import StateMachines
 

@@ -2,13 +2,13 @@ import Causality
 import Gossip
 import GossipNetwork
 import NIOCore
-import NodeCore
+import NodeControl
+import NodeRequests
 import RPC
 import Ring
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Carries out the effects of the control plane, on its event loop.
 extension ControlRunner {

@@ -1,10 +1,11 @@
 import NIOCore
-import NodeCore
+import NodeControl
+import NodeRequests
 import RPC
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
 import Ring
 import StateMachines
-import WireFormat
 
 /// Requests to other nodes, on the control plane's event loop.
 extension ControlRunner {

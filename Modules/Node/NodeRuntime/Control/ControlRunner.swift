@@ -1,17 +1,19 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import Gossip
 import GossipNetwork
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeMetrics
+import NodeRequests
 import RPC
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Drives the control plane on one event loop: its gossip datagrams, its connections to the other nodes, and its timer.
 ///

@@ -1,6 +1,6 @@
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
 import StateMachines
 import Synchronization
 

@@ -1,5 +1,5 @@
 import Gossip
-import NodeCore
+import NodeRequests
 import RPC
 import Ring
 import StateMachines

@@ -1,10 +1,11 @@
 import ConnectionAdmission
 import Gossip
 import NIOCore
+import NodeControl
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// Exchanges the state of the gossip with other nodes. Each exchange has a connection of its own, because exchanges are
 /// rare, and because the node at an address is not always known.

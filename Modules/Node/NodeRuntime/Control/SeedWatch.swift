@@ -1,11 +1,11 @@
-import ClusterAdministration
-import NodeCore
+import ClusterMessages
+import NodeControl
+import NodeRequests
 import RPC
 import Ring
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Asks each address of the seeds which cluster it belongs to, unless a member that can be reached has answered there.
 ///

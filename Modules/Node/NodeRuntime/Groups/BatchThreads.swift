@@ -1,6 +1,6 @@
 import GroupKinds
 import Hashing
-import NodeCore
+import NodeRequests
 import RedisCommands
 import RedisScripts
 import Ring

@@ -3,17 +3,18 @@ import Coordinator
 import GroupKinds
 import Hashing
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import RPC
+import RPCFraming
 import RedisCommands
 import Ring
 import RowGroups
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Drives the `GroupPlane` of one event loop. It has connections of its own, so transfers do not delay its questions.
 // Unchecked, because its variables are only used on that event loop, as it asserts. Other threads use the inbox.

@@ -1,8 +1,8 @@
 import ConnectionAdmission
 import Hashing
 import NIOCore
-import NodeCore
 import NodeGate
+import NodeRequests
 import RPC
 import RedisCommands
 import Ring

@@ -1,7 +1,8 @@
 import Hashing
 import NIOCore
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import RowGroups
 import Synchronization

@@ -1,6 +1,6 @@
 import NIOCore
-import NodeCore
 import NodeGate
+import NodeRequests
 import RedisCommands
 import Ring
 import RowGroups

@@ -1,7 +1,7 @@
 import GroupKinds
 import NIOCore
-import NodeCore
 import NodeGate
+import NodeRequests
 import Ring
 import RowGroups
 import StateMachines

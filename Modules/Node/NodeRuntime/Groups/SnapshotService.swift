@@ -1,7 +1,7 @@
 import Causality
 import GroupSnapshots
 import NIOCore
-import NodeCore
+import NodeRequests
 import RedisCommands
 import Ring
 import RowGroups

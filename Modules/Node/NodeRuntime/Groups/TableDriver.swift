@@ -1,9 +1,9 @@
 import ConnectionAdmission
 import DynamoProtocol
 import NIOCore
-import NodeCore
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import Ring
 import RowGroups
 import StateMachines

@@ -1,7 +1,8 @@
+import ClusterMessages
 import GroupKinds
 import NIOCore
-import NodeCore
 import NodeMetrics
+import NodeRequests
 import RedisCommands
 import RowGroups
 import StateMachines

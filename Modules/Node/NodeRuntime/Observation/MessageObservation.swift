@@ -1,10 +1,10 @@
-public import Gossip
-public import RPC
-public import RPCFraming
-public import StateMachines
+import Gossip
+import RPC
+import RPCFraming
+import StateMachines
 
 /// A message that this node could not handle, or an exchange that failed.
-public enum MessageObservation: Sendable {
+package enum MessageObservation: Sendable {
     /// A request was malformed, or not allowed from this address. `isFirst` tells whether it is the first one that its
     /// connection sent.
     case rejected(FrameKind, from: String, DecodingFailure, isFirst: Bool)
@@ -22,7 +22,7 @@ public enum MessageObservation: Sendable {
 }
 
 /// Why an exchange of the gossip's state has failed.
-public enum PushPullFailure: Error, Sendable {
+package enum PushPullFailure: Error, Sendable {
     /// There was no response.
     case unanswered(RPCFailure)
     /// The response was a failure.

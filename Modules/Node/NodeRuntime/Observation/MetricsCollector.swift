@@ -3,7 +3,7 @@ import ClusterArchive
 import ConnectionAdmission
 import LoadControl
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
 import NodeSecurity
@@ -11,7 +11,6 @@ import Standby
 import Storage
 import Synchronization
 import TableEngine
-import WireFormat
 
 /// Reads the gauges of a running node, for a scrape or for a backend of swift-metrics. It waits for no other node.
 struct MetricsCollector: Sendable {

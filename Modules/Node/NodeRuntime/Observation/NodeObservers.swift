@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 import NodeMetrics
 import RPC
 
@@ -7,9 +7,9 @@ import RPC
 /// The node's log and its metrics are the first subscribers. Subscribers are called on the thread that makes the
 /// observation, often once for each request, so they must return quickly. The observations of one thread arrive in
 /// order.
-public struct NodeObservers: Sendable {
+package struct NodeObservers: Sendable {
     /// A function that receives one observation.
-    public typealias Subscriber = @Sendable (ServerObservation) -> Void
+    package typealias Subscriber = @Sendable (ServerObservation) -> Void
 
     // The log and the metrics are not closures, because calling those would take longer than counting a request.
     let log: ObservationLogger?
@@ -19,7 +19,7 @@ public struct NodeObservers: Sendable {
     var onOperatorNeeded: (@Sendable (String) -> Void)?
 
     /// Creates a list without subscribers.
-    public init() {
+    package init() {
         (log, metrics) = (nil, nil)
     }
 
@@ -30,12 +30,12 @@ public struct NodeObservers: Sendable {
     }
 
     /// Adds a subscriber after the existing ones.
-    public mutating func subscribe(_ subscriber: @escaping Subscriber) {
+    package mutating func subscribe(_ subscriber: @escaping Subscriber) {
         subscribers.append(subscriber)
     }
 
     /// Passes an observation to every subscriber.
-    public func observe(_ observation: ServerObservation) {
+    package func observe(_ observation: ServerObservation) {
         switch observation {
         // These occur for each request, and are never logged.
         case .request(let request): metrics?.record(request)

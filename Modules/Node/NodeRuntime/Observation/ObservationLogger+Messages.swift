@@ -1,5 +1,5 @@
 import Logging
-import WireFormat
+import RPCFraming
 
 extension ObservationLogger {
     func note(_ observation: MessageObservation) {

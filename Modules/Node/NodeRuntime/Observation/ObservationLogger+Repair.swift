@@ -1,5 +1,5 @@
 import Logging
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -1,5 +1,5 @@
 import Logging
-import NodeCore
+import NodeControl
 import Ring
 import Storage
 

@@ -1,8 +1,10 @@
 import Causality
+import ClusterMessages
 import Gossip
 import GroupKinds
 import Logging
-import NodeCore
+import NodeControl
+import NodeRequests
 import RPC
 import Ring
 import Storage

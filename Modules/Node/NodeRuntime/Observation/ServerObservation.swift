@@ -1,10 +1,10 @@
-public import NodeCore
-public import RPC
+import NodeControl
+import RPC
 
 /// An observation of a running node or of one of its servers. All subscribers of ``NodeObservers`` receive it.
 ///
 /// The large cases are indirect, because the small ones occur for each request, and are copied for each subscriber.
-public enum ServerObservation: Sendable {
+package enum ServerObservation: Sendable {
     /// An observation of the state machines or of the store.
     indirect case node(NodeObservation)
     /// A client's request has got its response.

@@ -1,9 +1,9 @@
-public import NodeCore
-public import Ring
-public import Storage
+import NodeControl
+import Ring
+import Storage
 
 /// What a node reports while it starts: mostly what the state machines of the start have decided.
-public enum StartObservation: Sendable {
+package enum StartObservation: Sendable {
     /// The start is waiting. This is reported when the obstacle changes, and every 15 seconds.
     case waiting(StartObstacle)
     /// The node continues as a member of its cluster, although there is this problem with a seed.
@@ -30,7 +30,7 @@ public enum StartObservation: Sendable {
 }
 
 /// Why a start is waiting.
-public enum StartObstacle: Hashable, Sendable {
+package enum StartObstacle: Hashable, Sendable {
     /// The nodes that are to create a cluster together have not agreed yet, for this reason.
     case newNodes(String)
     /// No seed has let the node join.
@@ -40,15 +40,15 @@ public enum StartObstacle: Hashable, Sendable {
 }
 
 /// What was found on the disk when the store was opened.
-public struct OpenedStore: Sendable {
+package struct OpenedStore: Sendable {
     /// What recovery has found.
-    public var recovery: RecoveryReport
+    package var recovery: RecoveryReport
     /// The statistics of the storage engine.
-    public var statistics: StorageStatistics
+    package var statistics: StorageStatistics
     /// The objects that the store has, including tombstones.
-    public var objects: SpaceUsage
+    package var objects: SpaceUsage
     /// Whether an earlier store of this node was lost.
-    public var hasLostData: Bool
+    package var hasLostData: Bool
     /// The time that it took, in nanoseconds.
-    public var nanoseconds: Int64
+    package var nanoseconds: Int64
 }

@@ -1,12 +1,13 @@
 import Coordinator
 import DequeModule
 import KeyQueries
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
-import WireFormat
 
 /// Passes each published message to all members that can be reached, once, and adds up the numbers of their
 /// subscribers. The messages of one node keep their order, because they share a connection to each member.

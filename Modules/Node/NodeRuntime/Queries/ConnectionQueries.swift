@@ -1,10 +1,10 @@
 import Coordinator
 import KeyQueries
-import NodeCore
+import NodeControl
 import NodeGate
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// The open queries of an RPC connection. They may wait for minutes, so they end with it.
 final class ConnectionQueries: Sendable {

@@ -1,12 +1,12 @@
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
+import RPCFraming
 import RedisCommands
 import StateMachines
 import Synchronization
-import WireFormat
 
 extension LocalNodeService: QueryService, PollService {
     func begin(

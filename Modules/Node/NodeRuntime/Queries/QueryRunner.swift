@@ -1,13 +1,12 @@
 import Coordinator
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import RPC
-import ReplicaHandoff
+import ReplicaSync
 import StateMachines
 import Storage
-import WireFormat
 
 /// Drives the `QueryPlane` on the event loop of the control plane, and over its connections.
 // Unchecked, because it is only used on that event loop.

@@ -1,11 +1,12 @@
 import Coordinator
 import KeyQueries
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
-import WireFormat
 
 /// Asks the Redis ports of all members that can be reached a question, and collects their answers.
 ///

@@ -1,12 +1,12 @@
 import AccessControl
 import Backup
 import ClusterArchive
+import ClusterMessages
 import Coordinator
 import DynamoProtocol
 import GroupSnapshots
 import NIOCore
-import NodeCore
-import NodeDynamoAPI
+import NodeControl
 import NodeGate
 import NodeSecurity
 import RPC
@@ -15,7 +15,6 @@ import RowGroups
 import Standby
 import StateMachines
 import TableItems
-import WireFormat
 
 /// The calls of an RPC connection about databases, tables, backups, security and the cluster.
 ///

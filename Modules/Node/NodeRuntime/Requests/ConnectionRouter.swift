@@ -1,8 +1,7 @@
-import NodeCore
 import RPC
+import RPCFraming
 import Ring
 import Synchronization
-import WireFormat
 
 /// Assigns each incoming connection to the part of the node that serves it.
 ///

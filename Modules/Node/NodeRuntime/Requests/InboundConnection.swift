@@ -2,15 +2,16 @@ import Coordinator
 import Gossip
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import NodeSecurity
 import RPC
+import RPCFraming
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import RowGroups
 import StateMachines
-import WireFormat
 
 /// A connection that a client or another node has opened to this node.
 ///

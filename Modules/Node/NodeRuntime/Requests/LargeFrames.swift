@@ -2,8 +2,8 @@ import Coordinator
 import NIOCore
 import NodeGate
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// Asks for room before a large request of a connection is read, and skips one that is refused.
 final class LargeFrames {

@@ -1,5 +1,5 @@
 import Causality
-import NodeCore
+import NodeRequests
 import StateMachines
 import Storage
 

@@ -1,9 +1,8 @@
 import Coordinator
 import NIOCore
-import NodeCore
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// Appends the responses of an inbound connection. Each method returns whether the caller must flush the connection:
 /// `false` if an earlier call has already returned `true`.

@@ -1,15 +1,16 @@
 import Causality
 import Coordinator
 import NIOCore
-import NodeCore
+import NodeControl
+import NodeRequests
 import RPC
+import RPCFraming
 import Ring
 import RowGroups
 import StateMachines
 import Storage
 import Synchronization
 import Tracing
-import WireFormat
 
 // What other threads ask of a shard. Each call switches to its event loop, except a `serve` from that loop.
 extension ShardRunner {

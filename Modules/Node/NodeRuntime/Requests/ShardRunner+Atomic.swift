@@ -1,10 +1,10 @@
 import Consensus
 import NIOCore
-import NodeCore
 import NodeMetrics
+import NodeRequests
 import RPC
+import RPCFraming
 import StateMachines
-import WireFormat
 
 /// What the atomic operations of a shard have for the store and for other shards, until the end of the batch.
 struct AtomicDriver {

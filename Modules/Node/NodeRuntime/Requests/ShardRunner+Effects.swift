@@ -2,16 +2,16 @@ import Causality
 import Coordinator
 import Hashing
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import RPC
-import ReplicaHandoff
+import ReplicaSync
 import RequestTracing
 import Ring
 import StateMachines
 import Storage
-import WireFormat
 
 extension ShardRunner {
     /// Carries out the effects, and handles the events that result from them, until neither are left.

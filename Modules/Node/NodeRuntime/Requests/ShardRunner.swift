@@ -2,16 +2,17 @@ import Causality
 import Coordinator
 import LoadControl
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import RPC
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
 import RequestTracing
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Drives one request shard on an event loop: the inbound connections of that loop, connections to the other nodes, and
 /// a timer.

@@ -1,12 +1,11 @@
 import Causality
 import Coordinator
-import NodeCore
+import NodeRequests
 import RequestTracing
 import Ring
 import StateMachines
 import Storage
 import Tracing
-import WireFormat
 
 /// The children of a request's span: calls to other nodes, operations of the local store, and hints.
 extension ShardTracing {

@@ -1,9 +1,8 @@
 import Coordinator
-import NodeCore
+import NodeRequests
 import RequestTracing
 import StateMachines
 import Tracing
-import WireFormat
 
 /// The spans of one request shard, made from the events that it gets and the effects that it emits. The state machine
 /// does not know which requests are traced, so it treats all of them alike.

@@ -1,5 +1,5 @@
 import Glibc
-import NodeCore
+import NodeControl
 import PosixDisk
 import Ring
 import StateMachines

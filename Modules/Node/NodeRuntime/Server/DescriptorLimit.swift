@@ -1,14 +1,14 @@
 import Glibc
 
 /// The number of files and sockets that this process may have open at the same time.
-public enum DescriptorLimit {
+package enum DescriptorLimit {
     /// The current limit.
-    public static var current: Int { read().map { Int(clamping: $0.rlim_cur) } ?? 1024 }
+    package static var current: Int { read().map { Int(clamping: $0.rlim_cur) } ?? 1024 }
 
     /// Raises the limit as far as the system allows, and returns the new one.
     ///
     /// Linux starts processes with a limit of 1,024, for old programs that use `select`, but allows them to raise it.
-    public static func raise() -> Int {
+    package static func raise() -> Int {
         if var limits = read(), limits.rlim_cur < limits.rlim_max {
             limits.rlim_cur = limits.rlim_max
             // If this fails, the old limit remains, and is returned.

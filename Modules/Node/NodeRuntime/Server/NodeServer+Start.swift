@@ -1,5 +1,5 @@
 import DynamoProtocol
-public import Logging
+import Logging
 import NIOCore
 import NIOPosix
 import NodeMetrics
@@ -9,7 +9,7 @@ extension NodeServer {
     ///
     /// Returns when the node takes part in the cluster. It may then still be receiving its share of the data;
     /// ``whenServing()`` waits for that. As long as a new node's seeds do not answer, this method waits.
-    public static func start(
+    package static func start(
         _ configuration: ServerConfiguration, logger: Logger
     ) async throws(StartFailure) -> NodeServer {
         let loopCount = configuration.eventLoops ?? UsableCores.current - 1

@@ -1,9 +1,10 @@
 import Causality
 import GroupKinds
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import PosixDisk
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

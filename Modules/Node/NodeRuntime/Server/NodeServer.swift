@@ -1,22 +1,21 @@
 import Causality
-public import ConnectionAdmission
+import ConnectionAdmission
 import Coordinator
 import GossipNetwork
 import LoadControl
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeGate
-public import NodeMetrics
+import NodeMetrics
 import NodeSecurity
 import PosixDisk
 import RPC
-public import RequestTracing
+import RequestTracing
 import Ring
-public import StateMachines
+import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// A running node, with its storage, gossip, and the listener for peers and clients. HTTP is not included.
 ///
@@ -26,27 +25,27 @@ import WireFormat
 /// server.service.perform(.get(GetRequest(key: ByteBuffer(string: "greeting"))), via: .embedded) { print($0) }
 /// await server.stop()
 /// ```
-public final class NodeServer: Sendable {
+package final class NodeServer: Sendable {
     /// The version of this software.
-    public static let version = Release.version
+    package static let version = Release.version
 
     /// The node's API for HTTP and embedding programs.
     package var service: any NodeService { gatedService }
     /// The name of the node.
-    public let name: String
+    package let name: String
     /// The endpoint at which peers and clients reach the node.
-    public let endpoint: Endpoint
+    package let endpoint: Endpoint
     /// The event loops that the node runs on.
-    public let group: MultiThreadedEventLoopGroup
+    package let group: MultiThreadedEventLoopGroup
 
     /// The limit on connected clients, shared by all listeners of the node, including that of HTTP.
-    public let clients: ConnectionBudget
+    package let clients: ConnectionBudget
 
     /// The subscribers to the observations of the node. Other servers of the process add their own observations.
-    public let observers: NodeObservers
+    package let observers: NodeObservers
 
     /// The tracer for other servers of the process to share, or `nil` if the node does not trace requests.
-    public var tracer: RequestTracer? { shards.first?.tracing?.tracer }
+    package var tracer: RequestTracer? { shards.first?.tracing?.tracer }
 
     /// The entrance for the operations of clients, at all interfaces.
     package let gate: Gate
@@ -104,7 +103,7 @@ public final class NodeServer: Sendable {
 
     /// Returns when the node serves its share of the data, or has stopped. A joining node first has to receive that
     /// data.
-    public func whenServing() async {
+    package func whenServing() async {
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             whenServing { done.resume() }
         }
@@ -134,7 +133,7 @@ public final class NodeServer: Sendable {
 
     /// Sets what ends the process of this node when an operator stops it after it has left the cluster. Without this,
     /// such requests are rejected.
-    public func onStopRequest(_ stop: @escaping @Sendable () -> Void) {
+    package func onStopRequest(_ stop: @escaping @Sendable () -> Void) {
         server.stopAction.withLock { $0 = stop }
     }
 
@@ -145,7 +144,7 @@ public final class NodeServer: Sendable {
     }
 
     /// Returns the common wall-clock time of the members, by which values expire, in milliseconds since 1970.
-    public func clusterTime() -> UInt64 {
+    package func clusterTime() -> UInt64 {
         storage.time.milliseconds()
     }
 
@@ -153,7 +152,7 @@ public final class NodeServer: Sendable {
     package var expiredEarly: UInt64 { control.expiredEarly.load(ordering: .relaxed) }
 
     /// Returns the number of members in the ring.
-    public func memberCount() async -> Int {
+    package func memberCount() async -> Int {
         await withCheckedContinuation { (done: CheckedContinuation<Int, Never>) in
             server.memberCount { done.resume(returning: $0) }
         }
@@ -169,7 +168,7 @@ public final class NodeServer: Sendable {
     }
 
     /// Returns the current metrics, without asking other nodes. After the node has stopped, it has no gauges.
-    public func metrics() async -> MetricsSnapshot {
+    package func metrics() async -> MetricsSnapshot {
         await MetricsCollector(service: server, clients: clients, security: security).snapshot()
     }
 
@@ -177,7 +176,7 @@ public final class NodeServer: Sendable {
     /// releases the data directory. It rejects new requests in the last fifth of that time, and responses get up to a
     /// second more to leave. If the cluster has an archive, the node first waits for a point within that time. It
     /// remains a member of its cluster. If it is already stopping, this waits until it has stopped.
-    public func stop(grace: Duration = .seconds(5)) async {
+    package func stop(grace: Duration = .seconds(5)) async {
         await stop(grace: grace, refusingFor: grace / 5)
     }
 
@@ -244,7 +243,7 @@ public final class NodeServer: Sendable {
     }
 
     /// Returns when the node has stopped, even if the task is cancelled.
-    public func whenStopped() async {
+    package func whenStopped() async {
         await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
             let hasStopped = lifecycle.withLock { lifecycle in
                 if lifecycle.phase != .stopped {

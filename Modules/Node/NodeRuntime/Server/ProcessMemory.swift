@@ -1,5 +1,5 @@
 import Glibc
-import NodeCore
+import NodeRequests
 import Storage
 
 /// The limits on the memory of this process, and how much of each it uses.

@@ -1,21 +1,20 @@
-import AntiEntropy
 import Causality
 import ClusterSecrets
 import ConnectionAdmission
-public import Coordinator
-public import CoreMetrics
-public import Hashing
-import NodeCore
+import Coordinator
+import CoreMetrics
+import Hashing
+import NodeControl
 import NodeGate
+import NodeRequests
 import RPC
-import Reaping
 import RedisCommands
 import RedisScripts
-import ReplicaHandoff
-public import RequestTracing
+import ReplicaSync
+import RequestTracing
 import Ring
-public import StateMachines
-public import Storage
+import StateMachines
+import Storage
 import TableEngine
 
 /// The configuration of a node.
@@ -166,7 +165,7 @@ public struct ServerConfiguration: Sendable {
     /// needs a core too.
     public var eventLoops: Int?
     /// Subscribers to the node's observations, in addition to its log and its metrics (``NodeObservers``).
-    public var observers: [NodeObservers.Subscriber] = []
+    package var observers: [NodeObservers.Subscriber] = []
     /// Receives the reason while the start waits for an operator.
     package var onOperatorNeeded: (@Sendable (String) -> Void)?
     /// The backend of swift-metrics that gets the node's metrics, or `nil` for the one that the program has

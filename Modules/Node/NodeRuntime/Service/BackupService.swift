@@ -1,8 +1,9 @@
 import Backup
 import Causality
 import NIOCore
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

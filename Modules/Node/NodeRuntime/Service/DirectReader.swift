@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
-import NodeCore
+import NodeControl
+import NodeRequests
 import StateMachines
 import Storage
 import Synchronization

@@ -6,8 +6,9 @@ import GroupKinds
 import GroupSnapshots
 import KeyQueries
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import RedisCommands
 import Ring
 import RowGroups

@@ -1,5 +1,4 @@
 import Coordinator
-import NodeCore
 
 extension LocalNodeService {
     func list(_ request: ListRequest, completion: @escaping @Sendable (ListResponse) -> Void) {

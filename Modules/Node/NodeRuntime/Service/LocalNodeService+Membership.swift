@@ -1,8 +1,8 @@
+import ClusterMessages
 import NIOCore
-import NodeCore
+import NodeControl
 import Storage
 import Synchronization
-import WireFormat
 
 extension LocalNodeService {
     func plan(_ request: PlanRequest, completion: @escaping @Sendable (MembershipAnswer) -> Void) {

@@ -2,8 +2,9 @@ import Causality
 import Coordinator
 import Hashing
 import NIOCore
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

@@ -1,11 +1,11 @@
 import Hashing
 import NIOCore
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import StateMachines
 import Synchronization
-import WireFormat
 
 extension LocalNodeService {
     func repair(_ request: RepairRequest, completion: @escaping @Sendable (RepairStatus) -> Void) {

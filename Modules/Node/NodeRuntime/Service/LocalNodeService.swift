@@ -1,19 +1,20 @@
 import ClusterArchive
+import ClusterMessages
 import Coordinator
 import Gossip
 import Hashing
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import NodeSecurity
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import Standby
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// The running node behind its gate. Requests for keys go to a shard, and questions about the cluster to the control
 /// plane.

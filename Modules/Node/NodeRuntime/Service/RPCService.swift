@@ -1,18 +1,19 @@
 import AccessControl
 import Backup
 import ClusterArchive
+import ClusterMessages
 import Coordinator
 import DynamoProtocol
 import Foundation
 import GroupSnapshots
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import NodeSecurity
 import Ring
 import Standby
 import TableItems
-import WireFormat
 
 /// Passes the requests about the cluster, and those of backups, from an RPC connection through the gate to the node.
 struct RPCService: Sendable {

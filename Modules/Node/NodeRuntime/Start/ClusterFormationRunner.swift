@@ -1,9 +1,8 @@
-import NodeCore
+import NodeControl
 import Ring
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Drives ``ClusterFormation``, the protocol by which several new nodes create a cluster together: writes this node's
 /// promises to its data directory, and answers the notes of the other nodes.

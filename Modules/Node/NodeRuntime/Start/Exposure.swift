@@ -1,9 +1,9 @@
 import NIOCore
-import NodeCore
+import NodeControl
 import RPC
+import RPCFraming
 import StateMachines
 import Storage
-import WireFormat
 
 /// Who has allowed a node without a secret to serve other machines.
 enum Exposure: Equatable {

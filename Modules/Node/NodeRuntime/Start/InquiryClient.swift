@@ -1,11 +1,12 @@
+import ClusterMessages
 import Coordinator
 import Foundation
 import NIOCore
-import NodeCore
+import NodeControl
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
-import WireFormat
 
 /// Asks other nodes about their state, before this node takes part in a cluster.
 struct InquiryClient: Sendable {

@@ -1,4 +1,5 @@
 import Backup
+import ClusterMessages
 import ConnectionAdmission
 import Coordinator
 import DynamoProtocol
@@ -7,19 +8,19 @@ import GossipNetwork
 import LoadControl
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import NodeSecurity
 import RPC
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import RequestTracing
 import Ring
 import StateMachines
 import Storage
 import Synchronization
-import WireFormat
 
 /// Puts together the parts of a node that belongs to a cluster, and starts them.
 ///

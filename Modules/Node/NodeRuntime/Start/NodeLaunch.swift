@@ -4,7 +4,7 @@ import Glibc
 import Logging
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeMetrics
 import NodeSecurity
 import PosixDisk

@@ -1,10 +1,9 @@
 import NIOCore
-import NodeCore
+import NodeControl
 import RPC
 import Ring
 import StateMachines
 import Storage
-import WireFormat
 
 /// Drives the start of a node until it belongs to a cluster: asks the seeds, and carries out what ``NodeStart`` decides
 /// from their answers.

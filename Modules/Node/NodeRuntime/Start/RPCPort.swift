@@ -2,12 +2,12 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeSecurity
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
-import WireFormat
 
 /// The open port for RPC of a node that starts, and its means to reach other nodes.
 ///

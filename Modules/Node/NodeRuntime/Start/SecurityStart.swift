@@ -3,7 +3,7 @@ import ClusterSecrets
 import Glibc
 import Logging
 import NIOCore
-import NodeCore
+import NodeControl
 import NodeGate
 import NodeSecurity
 import Ring

@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 
 /// The reason why a node does not start, and what to do.
 public enum StartFailure: Error, Hashable, Sendable {

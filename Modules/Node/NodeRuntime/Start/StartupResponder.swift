@@ -1,10 +1,11 @@
 import Coordinator
 import Logging
+import NodeControl
 import RPC
+import RPCFraming
 import Ring
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// Answers inquiries of other nodes before this node takes part in its cluster. It tells them which cluster the node's
 /// data belongs to. During a formation, it also exchanges notes with the other new nodes.

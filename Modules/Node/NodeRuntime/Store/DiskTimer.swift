@@ -1,4 +1,4 @@
-import NodeCore
+import NodeControl
 import StateMachines
 import Synchronization
 

@@ -1,9 +1,9 @@
 import ArchivePlaces
 import ClusterArchive
+import ClusterMessages
 import FoundationEssentials
 import Glibc
 import Logging
-import NodeCore
 import StateMachines
 import Storage
 import Synchronization

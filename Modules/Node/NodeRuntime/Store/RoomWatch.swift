@@ -1,5 +1,7 @@
+import ClusterMessages
 import GroupKinds
-import NodeCore
+import NodeControl
+import NodeRequests
 import StateMachines
 import Storage
 import Synchronization

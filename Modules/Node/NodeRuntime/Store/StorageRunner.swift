@@ -3,10 +3,11 @@ import Coordinator
 import LoadControl
 import NIOCore
 import NIOPosix
-import NodeCore
+import NodeControl
 import NodeGate
+import NodeRequests
 import RedisScripts
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage
@@ -15,9 +16,9 @@ import Synchronization
 /// Drives the store on a thread of its own. While the disk syncs one batch, the operations of all shards are collected
 /// for the next.
 ///
-/// `StoreQueue` and `StorePass` in `NodeCore` decide what happens to them; this type has the threads. Operations and
-/// reads that wait are limited by `StoreAdmission` and ``readLimit``, even if the disk hangs. Tasks are limited by the
-/// state machines that start them. For each submission and commit, a shard is notified at most twice, however many
+/// `StoreQueue` and `StorePass` in `NodeRequests` decide what happens to them; this type has the threads. Operations
+/// and reads that wait are limited by `StoreAdmission` and ``readLimit``, even if the disk hangs. Tasks are limited by
+/// the state machines that start them. For each submission and commit, a shard is notified at most twice, however many
 /// operations it has: when they have been prepared, and after the sync.
 final class StorageRunner: Sendable {
     /// The maximum number of reads that wait for the disk. Further ones fail with ``StorageFailure/busy``.

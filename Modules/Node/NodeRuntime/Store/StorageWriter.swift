@@ -1,5 +1,6 @@
 import CSystemMemory
-import NodeCore
+import NodeControl
+import NodeRequests
 import StateMachines
 import Storage
 import Synchronization

@@ -2,7 +2,7 @@ import Causality
 import ClusterArchive
 import Histories
 import KeyQueries
-import NodeCore
+import NodeRequests
 import StateMachines
 
 /// What archivers need besides a ``TableCluster``: in a whole cluster, or in an ``ArchiveDrill``.

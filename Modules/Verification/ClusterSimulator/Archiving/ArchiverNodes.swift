@@ -1,7 +1,7 @@
 import ClusterArchive
 import GroupSnapshots
 import IdealComponents
-import NodeCore
+import NodeRequests
 import RedisCommands
 import Ring
 import StateMachines
@@ -95,7 +95,7 @@ final class ArchiverNodes {
             return ArchiverChoice(at: NodeID.zero, among: [])
         }
         guard node == rival, let own = view.ring.members.first(where: { $0.id == view.own }) else {
-            return ArchiverChoice(in: view)
+            return ArchiverChoice(at: view.own, in: view.ring, isReachable: view.isReachable)
         }
         return ArchiverChoice(at: own.id, among: [ArchiverChoice.Node(own.id, bootID: own.bootID, isReachable: true)])
     }

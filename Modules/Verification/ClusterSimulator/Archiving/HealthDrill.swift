@@ -1,9 +1,9 @@
 import Causality
 import ClusterArchive
+import ClusterMessages
 import GroupSnapshots
 import Histories
 import IdealComponents
-import NodeCore
 import Ring
 import Standby
 import StateMachines

@@ -4,7 +4,7 @@ import GroupSnapshots
 import Histories
 import IdealComponents
 import KeyQueries
-import NodeCore
+import NodeRequests
 import Ring
 import RowGroups
 import StateMachines

@@ -3,9 +3,11 @@ import ClusterArchive
 import GroupSnapshots
 import Histories
 import KeyQueries
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 
@@ -51,7 +53,9 @@ final class WorldArchive: ArchiveSite {
 
     func role(of node: Int) -> Archiver.Role {
         guard !simulation.injector.isResting, !isFormerMember(node) else { return .off }
-        return view(at: node).map { ArchiverChoice(in: $0).role(given: []) } ?? .off
+        return view(at: node).map {
+            ArchiverChoice(at: $0.own, in: $0.ring, isReachable: $0.isReachable).role(given: [])
+        } ?? .off
     }
 
     func view(at node: Int) -> ClusterView? { world.hosts[node].node?.view }

@@ -1,12 +1,9 @@
-import AntiEntropy
 import Backup
 import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import Reaping
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import Storage

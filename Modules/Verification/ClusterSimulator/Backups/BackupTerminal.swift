@@ -1,12 +1,13 @@
 import Backup
 import Causality
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The commands `backup` and `restore` at a scripted cluster: the second driver of ``BackupSession``,
 /// ``RestorePlan``, ``RestoreSession`` and ``BackupDesk``. Between any two of their steps, its owner lets things happen

@@ -1,11 +1,8 @@
-import AntiEntropy
 import Backup
 import Causality
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 import VirtualDisk

@@ -1,11 +1,11 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import Reaping
+import NodeControl
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

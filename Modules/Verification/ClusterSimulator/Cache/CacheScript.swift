@@ -1,10 +1,9 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import VirtualDisk
 

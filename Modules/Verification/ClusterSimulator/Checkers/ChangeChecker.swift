@@ -1,8 +1,9 @@
 import Histories
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// Checks that operators' changes do what their plans have shown, alone and together.
 struct ChangeChecker {

@@ -2,11 +2,12 @@ import Causality
 import Gossip
 import Hashing
 import Histories
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// Checks the state of a whole cluster, seen from outside.
 struct ClusterChecker {

@@ -2,11 +2,11 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// Checks that the nodes have the acknowledged writes of a key.
 struct CopyChecker {

@@ -1,5 +1,6 @@
 import Histories
-import NodeCore
+import NodeRequests
+import SimulatedNode
 import StateMachines
 
 /// Checks that every node reports an ended process as unreachable within ten seconds, even if it is the last one

@@ -1,8 +1,8 @@
 import Causality
 import Hashing
 import Histories
-import NodeCore
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

@@ -1,6 +1,7 @@
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 
 /// Checks that a node evicts a member only after an uninterrupted absence, and only if no acknowledged write is lost.

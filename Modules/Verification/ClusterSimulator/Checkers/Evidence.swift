@@ -2,12 +2,13 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// What the nodes of a world have done, as far as checkers need it.
 final class Evidence {

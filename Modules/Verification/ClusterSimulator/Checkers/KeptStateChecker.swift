@@ -1,7 +1,8 @@
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// Checks that each member can read all rows of its head, or else of the state that it keeps.

@@ -1,4 +1,4 @@
-import NodeCore
+import SimulatedNode
 
 /// The times from which the rules allow for lost data, in nanoseconds. The page of `Histories` defines both kinds.
 struct LossTimes {

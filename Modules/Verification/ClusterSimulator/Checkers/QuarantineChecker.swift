@@ -1,7 +1,7 @@
 import Causality
 import Hashing
 import Histories
-import NodeCore
+import SimulatedNode
 import StateMachines
 import Storage
 

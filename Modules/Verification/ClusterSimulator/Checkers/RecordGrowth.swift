@@ -2,8 +2,8 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

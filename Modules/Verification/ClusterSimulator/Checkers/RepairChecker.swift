@@ -1,10 +1,11 @@
-import AntiEntropy
 import Histories
-import NodeCore
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// Checks what anti-entropy reports against the stores of all nodes.
 struct RepairChecker {

@@ -26,7 +26,7 @@ struct RulesInForce {
     var ownersAreTold: Bool { allCopiesCount && lacks(FaultKind.movingPartitions) }
 
     /// Whether new holders must have the writes that were acknowledged before. This cannot be checked if a member may
-    /// lose a partition and regain it, and declare itself a holder in between (see the page of `ReplicaHandoff`).
+    /// lose a partition and regain it, and declare itself a holder in between (see Handoff.md of `ReplicaSync`).
     var newHoldersHaveAll: Bool { allCopiesCount && lacks(FaultKind.returningPartitions) }
 
     /// Whether the strict requests of the clients use majorities, so that a register with one writer is linearizable.

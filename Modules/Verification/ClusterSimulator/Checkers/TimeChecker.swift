@@ -1,7 +1,8 @@
 import Causality
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 
 /// Checks that the right time is within the bounds that a node claims for it, although one clock is wrong and any
 /// number of members are down.

@@ -1,10 +1,11 @@
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// Starts nodes with `--replace` on empty directories, as after missing mounts, and later has the disks return.
 ///

@@ -1,9 +1,9 @@
 import Histories
 import IdealComponents
-import NodeCore
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import RowGroups
+import SimulatedNode
 import StateMachines
 import TableEngine
 import TableItems

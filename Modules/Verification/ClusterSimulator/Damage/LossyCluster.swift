@@ -1,12 +1,12 @@
-import AntiEntropy
 import Causality
 import Hashing
 import Histories
-import NodeCore
-import Reaping
+import NodeRequests
 import RedisCommands
+import ReplicaSync
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 import TableEngine

@@ -1,9 +1,11 @@
+import ClusterMessages
 import Coordinator
 import Histories
-import NodeCore
+import NodeControl
 import RedisCommands
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// All holders of a database fail for good, and an operator forces their removal. The database has to fail until it is

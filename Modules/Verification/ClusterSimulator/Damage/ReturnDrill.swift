@@ -1,9 +1,9 @@
-import AntiEntropy
+import ClusterMessages
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 
 /// A member misses writes, and returns under a steady load. Once `toystore wait` would pass, every owner has to have

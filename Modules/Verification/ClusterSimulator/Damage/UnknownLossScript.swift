@@ -1,7 +1,8 @@
 import Coordinator
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import ReplicaSync
+import SimulatedNode
 import StateMachines
 import Storage
 

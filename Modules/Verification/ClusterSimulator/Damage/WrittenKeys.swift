@@ -2,11 +2,12 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// The new keys that a drill has written with success.
 final class WrittenKeys {

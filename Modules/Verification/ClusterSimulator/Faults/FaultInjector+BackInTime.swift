@@ -1,4 +1,4 @@
-import NodeCore
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

@@ -1,7 +1,7 @@
-import NodeCore
+import NodeControl
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// A member that an operator has told to leave.
 struct Departure {

@@ -1,10 +1,11 @@
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 /// Faults that lose data which the lossy disk had reported as durable. Together they count as the loss of one disk.
 extension FaultInjector {

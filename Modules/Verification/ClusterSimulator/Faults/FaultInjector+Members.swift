@@ -1,8 +1,8 @@
-import NodeCore
+import NodeControl
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 extension FaultInjector {
     /// Lets a new node join through one of some hosts, or through any. Before it, `count` members join and are removed.

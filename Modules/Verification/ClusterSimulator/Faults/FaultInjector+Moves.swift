@@ -1,5 +1,6 @@
 import Gossip
-import NodeCore
+import NodeRequests
+import SimulatedNode
 import StateMachines
 
 extension FaultInjector {

@@ -1,7 +1,8 @@
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// Operators who do not know of each other.
 extension FaultInjector {

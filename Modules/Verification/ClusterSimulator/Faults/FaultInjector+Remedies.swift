@@ -1,10 +1,9 @@
 import Gossip
-import NodeCore
+import NodeControl
 import Ring
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 extension FaultInjector {
     /// Ends a fault, or does what an operator would do about it.

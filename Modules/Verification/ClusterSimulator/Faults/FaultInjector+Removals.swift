@@ -1,8 +1,9 @@
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// Machines that fail for good, and nodes that are removed although they are running.
 extension FaultInjector {

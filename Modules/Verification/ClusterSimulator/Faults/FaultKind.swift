@@ -1,6 +1,6 @@
 /// A class of faults. Each is on in half of the runs or fewer; its rate is drawn from ``range`` on a logarithmic
 /// scale.
-public enum FaultKind: String, CaseIterable, Sendable {
+package enum FaultKind: String, CaseIterable, Sendable {
     // MARK: Network
 
     /// Datagrams are lost.
@@ -154,7 +154,7 @@ public enum FaultKind: String, CaseIterable, Sendable {
     }
 
     /// Whether the rate is a probability for each packet.
-    public var isPerPacket: Bool {
+    package var isPerPacket: Bool {
         switch self {
         case .packetLoss, .duplication, .replay, .reordering, .delay, .corruption, .lateControl: true
         default: false

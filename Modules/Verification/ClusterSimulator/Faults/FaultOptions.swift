@@ -1,15 +1,15 @@
 import StateMachines
 
 /// The classes of faults in a run, and the rate of each.
-public struct FaultOptions: Equatable, Sendable {
+package struct FaultOptions: Equatable, Sendable {
     private var rates = [Double](repeating: 0, count: FaultKind.allCases.count)
 
     /// Creates options without faults.
-    public init() {}
+    package init() {}
 
     /// Draws which of these classes are on, and their rates. If `isEach` is true, all of them are on, except
     /// `evict` and `twoRemovals` beside a class that loses data.
-    public init(drawing kinds: [FaultKind], isEach: Bool, seed: UInt64) {
+    package init(drawing kinds: [FaultKind], isEach: Bool, seed: UInt64) {
         var whole = SeededGenerator(seed: seed)
         // Some rules hold only if no disk loses data, so half of the runs have none of those classes.
         let losesData = whole.chance(1, in: 2) || isEach
@@ -29,17 +29,17 @@ public struct FaultOptions: Equatable, Sendable {
 
     /// The rate of a class: the probability for each packet, or the mean number of seconds between two faults; 0 if it
     /// is off.
-    public subscript(kind: FaultKind) -> Double {
+    package subscript(kind: FaultKind) -> Double {
         get { rates[Self.index(of: kind)] }
         set { rates[Self.index(of: kind)] = newValue }
     }
 
     /// The classes that are on.
-    public var kinds: [FaultKind] { FaultKind.allCases.filter { self[$0] > 0 } }
+    package var kinds: [FaultKind] { FaultKind.allCases.filter { self[$0] > 0 } }
 
     /// Returns the classes with these names, which are separated by commas. `all` and `none` must stand alone. Returns
     /// `nil` if a name is unknown or empty.
-    public static func kinds(named text: String) -> [FaultKind]? {
+    package static func kinds(named text: String) -> [FaultKind]? {
         switch text {
         case "all": return FaultKind.allCases
         case "none": return []

@@ -1,8 +1,8 @@
 import Coordinator
-import NodeCore
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// Delivers messages with copies once more, many generations later, as if a connection had held them back. Faults of
 /// the network hardly do that, because they delay the rounds of reaping too.

@@ -2,7 +2,7 @@ import Causality
 import Coordinator
 import Histories
 import KeyQueries
-import NodeCore
+import NodeControl
 import StateMachines
 
 /// The consumers of feeds in runs with ``RunOptions/hasFeeds``. They pause, move between nodes, and lose answers

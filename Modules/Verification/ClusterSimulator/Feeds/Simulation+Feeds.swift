@@ -2,8 +2,9 @@ import Causality
 import Coordinator
 import Histories
 import KeyQueries
-import NodeCore
+import NodeControl
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

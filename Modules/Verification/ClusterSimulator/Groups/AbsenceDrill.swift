@@ -1,8 +1,7 @@
-import AntiEntropy
 import Histories
-import NodeCore
-import Reaping
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

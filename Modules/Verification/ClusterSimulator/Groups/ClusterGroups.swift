@@ -1,7 +1,7 @@
 import Causality
 import Histories
-import NodeCore
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 

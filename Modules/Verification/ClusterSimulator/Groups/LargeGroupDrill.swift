@@ -1,7 +1,5 @@
-import AntiEntropy
 import Histories
-import NodeCore
-import Reaping
+import ReplicaSync
 import Ring
 
 /// The owners of a large group restart in turn, and then one misses the replacement of all its pages.

@@ -1,7 +1,8 @@
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 

@@ -1,8 +1,9 @@
 import Hashing
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 

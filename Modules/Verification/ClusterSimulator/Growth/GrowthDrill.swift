@@ -1,10 +1,10 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// A cluster forms, grows by ten members and loses three. The drill counts what its members send.
 package final class GrowthDrill {

@@ -1,8 +1,9 @@
 import Causality
 import Coordinator
-import NodeCore
+import NodeRequests
+import RPCFraming
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// The processor and the disk of a host that can be overloaded.
 ///

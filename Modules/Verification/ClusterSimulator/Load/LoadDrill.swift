@@ -1,5 +1,4 @@
 import Histories
-import NodeCore
 import Ring
 import StateMachines
 

@@ -3,7 +3,7 @@ import Coordinator
 import Gossip
 import Histories
 import LoadControl
-import NodeCore
+import SimulatedNode
 import StateMachines
 import VirtualTime
 

@@ -1,5 +1,4 @@
 import AccessControl
-import AntiEntropy
 import Backup
 import Causality
 import ClusterArchive
@@ -8,15 +7,15 @@ import Coordinator
 import Gossip
 import GroupSnapshots
 import LoadControl
-import NodeCore
+import NodeControl
+import NodeRequests
 import PlantedBugs
-import Reaping
 import RedisCommands
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import RowGroups
+import SimulatedNode
 import Standby
-import StandbyFollowing
 import Storage
 import TableEngine
 import TableTriggers

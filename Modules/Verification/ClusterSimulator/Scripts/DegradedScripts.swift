@@ -1,7 +1,8 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import NodeControl
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

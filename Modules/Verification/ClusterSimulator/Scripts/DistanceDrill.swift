@@ -1,9 +1,10 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// Counts the round trips of lone requests between distant members, and then leaves only one member far away.

@@ -1,6 +1,6 @@
 import Causality
 import Histories
-import NodeCore
+import SimulatedNode
 import StateMachines
 import VirtualDisk
 

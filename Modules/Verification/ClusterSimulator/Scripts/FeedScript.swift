@@ -2,7 +2,6 @@ import Causality
 import Coordinator
 import Histories
 import KeyQueries
-import NodeCore
 import StateMachines
 import VirtualDisk
 

@@ -1,8 +1,9 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

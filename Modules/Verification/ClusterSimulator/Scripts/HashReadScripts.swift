@@ -1,11 +1,10 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import RPCFraming
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 /// The scripts in which two copies have the same hash, and a read must not rely on that. C reads, and asks A first.
 struct HashReadScripts {

@@ -1,10 +1,10 @@
 import Causality
 import Consensus
 import Coordinator
-import NodeCore
-import ReplicaHandoff
+import RPCFraming
+import ReplicaSync
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// A frame that is about to arrive at a host, as far as a script can hold it back.
 struct Message {

@@ -1,10 +1,11 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import NodeRequests
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// Writes of one key through different nodes, which go wrong unless its first owner coordinates all of them.
 enum RaceScript: CaseIterable {

@@ -1,11 +1,11 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import RPCFraming
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 /// The scripts that leave an old value somewhere while its key is deleted and reaped.
 struct ReapingScripts {

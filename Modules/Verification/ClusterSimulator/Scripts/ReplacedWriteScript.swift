@@ -1,7 +1,7 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Histories
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -1,10 +1,10 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Histories
-import NodeCore
-import Reaping
+import NodeControl
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 
 /// An order of events that random runs rarely meet, written down. The seed only chooses delays and identities, so a

@@ -1,9 +1,9 @@
 import Coordinator
 import Histories
 import KeyQueries
-import NodeCore
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

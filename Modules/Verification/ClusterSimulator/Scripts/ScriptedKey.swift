@@ -2,10 +2,11 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeRequests
+import ReplicaSync
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 

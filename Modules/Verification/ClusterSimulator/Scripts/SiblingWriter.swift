@@ -2,7 +2,7 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
+import SimulatedNode
 import StateMachines
 import Storage
 

@@ -1,9 +1,11 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import NodeControl
+import NodeRequests
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// Makes the member sick that coordinates two keys and runs a group, while each node has a client of each kind.

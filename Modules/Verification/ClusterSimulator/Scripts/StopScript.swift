@@ -1,7 +1,7 @@
 import Causality
 import Coordinator
 import Histories
-import NodeCore
+import SimulatedNode
 import StateMachines
 
 /// Stops the first of three nodes as a server does, while the others get two writes of new keys in each millisecond.

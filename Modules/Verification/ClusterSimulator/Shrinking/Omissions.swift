@@ -1,9 +1,9 @@
 /// What is left out of a run: faults of a class and turns of a client, by their numbers.
 ///
 /// Each fault and each turn has its own random numbers, so leaving one out does not change those of the others.
-public struct Omissions: Equatable, Sendable {
+package struct Omissions: Equatable, Sendable {
     /// A class of faults, or a client.
-    public enum Source: Hashable, Sendable {
+    package enum Source: Hashable, Sendable {
         /// The faults of a class. A class that affects packets has a single fault, number 0.
         case fault(FaultKind)
         /// The turns of a client, from 0. What the client does after a response belongs to the same turn.
@@ -14,18 +14,18 @@ public struct Omissions: Equatable, Sendable {
     private var entries: [(source: Source, ranges: [Range<Int>])] = []
 
     /// Creates an empty value: nothing is left out.
-    public init() {}
+    package init() {}
 
     /// Whether nothing is left out.
-    public var isEmpty: Bool { entries.isEmpty }
+    package var isEmpty: Bool { entries.isEmpty }
 
     /// Whether a fault or a turn is left out; O(ranges).
-    public func contains(_ number: Int, of source: Source) -> Bool {
+    package func contains(_ number: Int, of source: Source) -> Bool {
         ranges(of: source).contains { $0.contains(number) }
     }
 
     /// Leaves out a range of faults or turns.
-    public mutating func insert(_ range: Range<Int>, of source: Source) {
+    package mutating func insert(_ range: Range<Int>, of source: Source) {
         guard !range.isEmpty else { return }
         var merged = range
         var others: [Range<Int>] = []
@@ -62,7 +62,7 @@ public struct Omissions: Equatable, Sendable {
     }
 
     /// Whether both values leave out the same, with the sources in the same order.
-    public static func == (left: Omissions, right: Omissions) -> Bool {
+    package static func == (left: Omissions, right: Omissions) -> Bool {
         left.entries.elementsEqual(right.entries) { $0.source == $1.source && $0.ranges == $1.ranges }
     }
 }
@@ -70,7 +70,7 @@ public struct Omissions: Equatable, Sendable {
 // Example: kill:3,partition:0-7,client2:5-
 extension Omissions: LosslessStringConvertible {
     /// The argument of the option `--omit`.
-    public var description: String {
+    package var description: String {
         entries.flatMap { entry in
             entry.ranges.map { range in
                 let last = range.upperBound == .max ? "-" : range.count == 1 ? "" : "-\(range.upperBound - 1)"
@@ -81,7 +81,7 @@ extension Omissions: LosslessStringConvertible {
 
     /// Parses the argument of `--omit`: a class or a client with a number, a range, or an open range, separated by
     /// commas.
-    public init?(_ description: String) {
+    package init?(_ description: String) {
         for word in description.split(separator: ",") {
             let parts = word.split(separator: ":")
             guard parts.count == 2, let source = Source(String(parts[0])) else { return nil }
@@ -99,7 +99,7 @@ extension Omissions: LosslessStringConvertible {
 
 extension Omissions.Source: LosslessStringConvertible {
     /// The name of the class, or `client` and the number.
-    public var description: String {
+    package var description: String {
         switch self {
         case .fault(let kind): kind.rawValue
         case .client(let number): "client\(number)"
@@ -107,7 +107,7 @@ extension Omissions.Source: LosslessStringConvertible {
     }
 
     /// Parses the name of a class, or `client` and a number.
-    public init?(_ description: String) {
+    package init?(_ description: String) {
         if let kind = FaultKind(rawValue: description) {
             self = .fault(kind)
         } else if description.hasPrefix("client"), let number = Int(description.dropFirst(6)), number >= 0 {

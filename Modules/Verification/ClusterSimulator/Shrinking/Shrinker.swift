@@ -5,11 +5,11 @@ import Histories
 ///
 /// It tries smaller and smaller parts until none can be left out, or until the attempts are used up. This is delta
 /// debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002).
-public struct Shrinker {
+package struct Shrinker {
     /// The smallest run so far that breaks the rule.
-    public private(set) var smallest: RunOutcome
+    package private(set) var smallest: RunOutcome
     /// The number of runs that were tried.
-    public private(set) var attempts = 0
+    package private(set) var attempts = 0
 
     private let invariant: Invariant
     private let attemptLimit: Int
@@ -18,7 +18,7 @@ public struct Shrinker {
 
     /// Creates a shrinker for a run that broke a rule; returns `nil` if it broke none. `report` gets each smaller run,
     /// and what that run leaves out in addition to the one before.
-    public init?(
+    package init?(
         _ outcome: RunOutcome, attemptLimit: Int = 2000,
         run: @escaping (RunOptions) -> RunOutcome = { Simulation($0).run() },
         report: @escaping (RunOutcome, Omissions) -> Void = { _, _ in }
@@ -32,7 +32,7 @@ public struct Shrinker {
     }
 
     /// The number of faults and turns in the smallest run.
-    public var size: Int { Self.size(of: smallest) }
+    package var size: Int { Self.size(of: smallest) }
 
     private static func size(of outcome: RunOutcome) -> Int {
         outcome.parts.reduce(0) { sum, part in
@@ -41,7 +41,7 @@ public struct Shrinker {
     }
 
     /// Makes the run as small as possible.
-    public mutating func shrink() {
+    package mutating func shrink() {
         for part in smallest.parts {
             omit(0..<Int.max, of: part.source)
         }

@@ -1,11 +1,11 @@
 import Causality
 import Hashing
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 /// A scripted cluster whose hosts are at two or three sites, with three replicas for each, and the links between these.
 final class SiteCluster {

@@ -1,9 +1,10 @@
-import AntiEntropy
 import Causality
 import Histories
-import NodeCore
-import Reaping
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 
 /// Clients at two or three sites use the same keys, while links are slow or cut, members change, and a site is lost.

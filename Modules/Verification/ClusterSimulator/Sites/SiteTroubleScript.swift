@@ -1,11 +1,10 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Histories
-import NodeCore
 import RPCFraming
-import Reaping
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

@@ -1,10 +1,9 @@
-import AntiEntropy
 import ClusterArchive
 import Histories
-import NodeCore
-import Reaping
+import ReplicaSync
 import Ring
 import RowGroups
+import SimulatedNode
 import Standby
 import StateMachines
 import TableItems

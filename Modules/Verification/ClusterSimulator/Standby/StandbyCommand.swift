@@ -4,7 +4,6 @@ import ClusterArchive
 import GroupSnapshots
 import Ring
 import Standby
-import StandbyFollowing
 import StateMachines
 import TableItems
 

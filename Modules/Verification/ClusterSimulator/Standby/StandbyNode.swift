@@ -4,15 +4,16 @@ import ClusterArchive
 import GroupKinds
 import GroupSnapshots
 import KeyQueries
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 import RowGroups
+import SimulatedNode
 import Standby
 import StateMachines
 import Storage
 import TableEngine
-import WireFormat
 
 /// Connects an `ApplyDesk` to one process of a ``StandbyCluster``. Nothing completes after the end of that process.
 final class StandbyNode: ApplyPort {

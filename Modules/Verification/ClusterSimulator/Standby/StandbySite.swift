@@ -1,11 +1,10 @@
 import Causality
 import ClusterArchive
+import ClusterMessages
 import Histories
 import IdealComponents
-import NodeCore
 import Ring
 import Standby
-import StandbyFollowing
 import StateMachines
 
 /// A primary's archive, a cluster that follows it, and what their operator does and expects.

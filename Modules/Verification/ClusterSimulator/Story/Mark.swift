@@ -1,12 +1,13 @@
 import Gossip
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
 
 /// A coverage mark: something that happens in some runs. Every mark must be hit in a soak, because code that is never
 /// reached is not tested.
-public enum Mark: Int, CaseIterable, Sendable {
+package enum Mark: Int, CaseIterable, Sendable {
     // Network
     case lostDatagram, duplicateDatagram, replayedDatagram, corruptDatagram, corruptFrame, longDelay, brokenConnection,
         silentConnection
@@ -39,7 +40,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     case reaped, expiredValueReaped, revalidated, copyReplaced, soundCopyReplaced, valueQuarantined
 
     /// The subject of a mark. The marks of a group are declared together, in the order of the groups.
-    public enum Group: String, CaseIterable, Sendable {
+    package enum Group: String, CaseIterable, Sendable {
         case network = "network: packets, connections and partitions"
         case hosts = "hosts: processes and clocks"
         case disks = "disks: failures, and data that was lost or wrong"
@@ -63,7 +64,7 @@ public enum Mark: Int, CaseIterable, Sendable {
     }
 
     /// The group of the mark.
-    public var group: Group { Group.allCases.last { $0.first.rawValue <= rawValue } ?? .network }
+    package var group: Group { Group.allCases.last { $0.first.rawValue <= rawValue } ?? .network }
 }
 
 extension Mark {
@@ -100,14 +101,14 @@ extension Mark {
 }
 
 /// How often each ``Mark`` was hit.
-public struct Marks: Equatable, Sendable {
+package struct Marks: Equatable, Sendable {
     private var counts = [Int](repeating: 0, count: Mark.allCases.count)
     var atomic = AtomicMarks()
     var groups: GroupMarks = GroupMarks()
     var archive: ArchiveMarks = ArchiveMarks()
 
     /// Creates counts of zero.
-    public init() {}
+    package init() {}
 
     /// Creates the counts of a workload.
     init(_ counts: [RequestMark: Int]) {
@@ -117,13 +118,13 @@ public struct Marks: Equatable, Sendable {
     }
 
     /// How often a mark was hit.
-    public subscript(mark: Mark) -> Int { counts[mark.rawValue] }
+    package subscript(mark: Mark) -> Int { counts[mark.rawValue] }
 
     /// The marks that were never hit.
-    public var missing: [Mark] { Mark.allCases.filter { self[$0] == 0 } }
+    package var missing: [Mark] { Mark.allCases.filter { self[$0] == 0 } }
 
     /// Adds the counts of another run.
-    public mutating func merge(_ other: Marks) {
+    package mutating func merge(_ other: Marks) {
         for index in counts.indices {
             counts[index] += other.counts[index]
         }
@@ -175,7 +176,7 @@ public struct Marks: Equatable, Sendable {
 
 extension Marks: CustomStringConvertible {
     /// A heading for each group, and a line for each of its marks.
-    public var description: String {
+    package var description: String {
         let lines = Mark.Group.allCases.flatMap { group in
             [group.rawValue] + Mark.allCases.filter { $0.group == group }.map { "  \($0): \(self[$0])" }
         }

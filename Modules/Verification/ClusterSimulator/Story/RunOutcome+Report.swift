@@ -2,7 +2,7 @@ import Histories
 
 extension RunOutcome {
     /// The result of the run as text.
-    public var report: String {
+    package var report: String {
         var lines: [String] = []
         let faults = faults.kinds.map(\.rawValue).joined(separator: ",")
         if let violation {

@@ -2,8 +2,9 @@ import Causality
 import Coordinator
 import Hashing
 import Histories
-import NodeCore
+import NodeRequests
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 

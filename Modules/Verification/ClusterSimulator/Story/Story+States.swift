@@ -1,11 +1,12 @@
 import Causality
 import Histories
-import NodeCore
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
-import WireFormat
 
 extension Story {
     /// Describes the state of each node.

@@ -1,5 +1,6 @@
-import NodeCore
+import NodeRequests
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// The way of tables and databases to the groups of a world. Whoever runs the world passes it their events.

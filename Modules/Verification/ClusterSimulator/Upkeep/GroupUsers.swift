@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import GroupKinds
 import Histories
 import RowGroups

@@ -1,9 +1,10 @@
 import Gossip
-import NodeCore
+import NodeRequests
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
 import VirtualTime
-import WireFormat
 
 /// Connections, and the requests and responses that they carry.
 final class Connections {

@@ -1,4 +1,4 @@
-import NodeCore
+import SimulatedNode
 
 /// A connection over which one host sends requests to another. Two hosts have one for each direction and lane. Each is
 /// opened, is lost and notices its loss independently of the others.

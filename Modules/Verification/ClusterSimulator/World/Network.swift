@@ -1,8 +1,7 @@
 import Gossip
-import NodeCore
+import SimulatedNode
 import StateMachines
 import VirtualTime
-import WireFormat
 
 /// Datagrams, delays, and pairs of hosts that are blocked.
 final class Network {

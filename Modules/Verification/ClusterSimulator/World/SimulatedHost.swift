@@ -1,6 +1,6 @@
 import Gossip
-import NodeCore
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk

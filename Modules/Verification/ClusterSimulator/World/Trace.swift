@@ -1,8 +1,9 @@
 import Coordinator
-import NodeCore
+import NodeControl
+import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 /// What has happened in a world: a hash of all events, and the faults for the story of a violation.
 struct Trace {

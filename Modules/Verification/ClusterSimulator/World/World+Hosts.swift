@@ -1,17 +1,16 @@
-import AntiEntropy
 import Causality
 import Coordinator
 import Gossip
 import GroupKinds
 import Histories
-import NodeCore
-import Reaping
-import ReplicaHandoff
+import NodeControl
+import NodeRequests
+import ReplicaSync
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualDisk
-import WireFormat
 
 extension World {
     /// How a process ends.

@@ -1,7 +1,7 @@
-import NodeCore
+import NodeControl
 import Ring
+import SimulatedNode
 import StateMachines
-import WireFormat
 
 extension World {
     /// Whether a node knows that a member was removed, or has left.

@@ -4,12 +4,12 @@ import Gossip
 import Hashing
 import Histories
 import KeyQueries
-import NodeCore
+import NodeControl
 import Ring
+import SimulatedNode
 import StateMachines
 import Storage
 import VirtualTime
-import WireFormat
 
 /// The hosts with their disks and clocks, and the network between them. It runs production nodes in one thread and in
 /// simulated time.

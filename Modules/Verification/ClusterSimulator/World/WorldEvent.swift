@@ -1,8 +1,9 @@
 import Coordinator
 import KeyQueries
-import NodeCore
+import NodeControl
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 
 /// An event in the schedule. Large payloads are stored indirectly, because each event is moved many times.

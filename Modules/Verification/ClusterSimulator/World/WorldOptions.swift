@@ -1,61 +1,59 @@
-public import AntiEntropy
 import Causality
-import NodeCore
-import Reaping
-import ReplicaHandoff
-public import Ring
-public import Storage
+import NodeControl
+import ReplicaSync
+import Ring
+import Storage
 
 /// The configuration of a simulated cluster.
-public struct WorldOptions: Sendable {
+package struct WorldOptions: Sendable {
     /// The numbers of partitions and replicas.
-    public var ring: RingConfiguration
+    package var ring: RingConfiguration
     /// The number of zones, to which hosts are assigned in turn; 0 for none.
-    public var zones = 0
+    package var zones = 0
     /// The sites of a ``Simulation``, which are its ``zones``.
     var sites: RunSites?
     /// Whether the nodes have `--read local` and `--write local`.
     var isLocalByDefault: Bool = false
     /// The number of request shards of each node.
-    public var shards = 2
+    package var shards = 2
     /// Whether reads first ask only as many replicas as they need, and others if those are slow.
-    public var isHedging = true
+    package var isHedging = true
     /// The nanoseconds that a packet takes: the minimum, and the width of the range above it.
-    public var packetDelay: (least: Int64, spread: UInt64) = (50_000, 400_000)
+    package var packetDelay: (least: Int64, spread: UInt64) = (50_000, 400_000)
     /// The nanoseconds that packets to and from the first hosts take in addition.
     var remoteness: [Int64] = []
     /// Whether the requests of clients and the responses take as long as packets. If not, they take no time.
     var hasClientDelay = true
     /// The nanoseconds that a commit takes: the minimum, and the width of the range above it.
-    public var commitDelay: (least: Int64, spread: UInt64) = (100_000, 900_000)
+    package var commitDelay: (least: Int64, spread: UInt64) = (100_000, 900_000)
 
     /// The maximum number of siblings that a coordinator accepts.
-    public var siblingLimit = SiblingLimits().siblings
+    package var siblingLimit = SiblingLimits().siblings
 
     /// Whether writes of a node's own files, changes of the view and some reads take time within the node, as in
     /// production.
-    public var isAsynchronous = false
+    package var isAsynchronous = false
     /// The maximum numbers of operations that wait for a store and that are in one commit; `nil` for those of
     /// production.
-    public var storeLimits: (waiting: Int, commit: Int)?
+    package var storeLimits: (waiting: Int, commit: Int)?
     /// The maximum number of hints of a node; beyond it, partitions are marked.
-    public var hintLimit = ObjectStore.Configuration.standardHintLimit
+    package var hintLimit = ObjectStore.Configuration.standardHintLimit
     /// One in this many reads of a store waits for the disk, if ``isAsynchronous`` is on; 0 for none.
-    public var slowReadRarity: UInt64 = 0
+    package var slowReadRarity: UInt64 = 0
 
     /// Whether commits wait for the disk. If they do not, processes are killed instead of losing power, because they
     /// would rightly lose acknowledged writes.
-    public var durability = Durability.sync
+    package var durability = Durability.sync
     /// The bytes of writes between two checkpoints, and of a step of compaction; `nil` for those of production, which
     /// no run reaches.
-    public var maintenance: (checkpoint: Int, compaction: Int)?
+    package var maintenance: (checkpoint: Int, compaction: Int)?
 
     /// How long a member may be absent before the nodes remove it; `nil` if they never do.
-    public var evictAfter: Duration?
+    package var evictAfter: Duration?
     /// The first host's time until an eviction, as a multiple of the others'.
     var firstEvictionFactor: Int = 1
     /// The pace of anti-entropy and of the scrub.
-    public var repair = RepairConfiguration()
+    package var repair = RepairConfiguration()
     /// The pace at which tombstones are reaped.
     var reaping = ReapConfiguration()
     var feeds: FeedConfiguration = FeedConfiguration()
@@ -73,12 +71,12 @@ public struct WorldOptions: Sendable {
 
     /// The maximum bytes in a batch and keys in a listing, for data that moves between nodes. With small values, a
     /// transfer needs several of each.
-    public var transfer = (batchBytes: HandoffLimits.batchBytes, listing: 1024)
+    package var transfer = (batchBytes: HandoffLimits.batchBytes, listing: 1024)
     /// The maximum number of batches of bulk copies in memory. With 0, pulls bring all entries.
-    public var bulkBatches = InboundTransferConfiguration().bulkBatches
+    package var bulkBatches = InboundTransferConfiguration().bulkBatches
 
     /// Creates a configuration. Use a small ring, so that each partition has many keys.
-    public init(ring: RingConfiguration) {
+    package init(ring: RingConfiguration) {
         self.ring = ring
     }
 }

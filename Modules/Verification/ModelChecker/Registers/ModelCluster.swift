@@ -1,5 +1,5 @@
 import Coordinator
-import ReplicaHandoff
+import ReplicaSync
 
 /// What the nodes do about the partition: they learn views, move their copies, and catch up after a restoration.
 ///

@@ -2,7 +2,7 @@ import Causality
 import Consensus
 import Coordinator
 
-/// The distinct states of a strict read. It decides as `RegisterWatch` in `NodeCore` does while no holder fails.
+/// The distinct states of a strict read. It decides as `RegisterWatch` in `NodeRequests` does while no holder fails.
 ///
 /// A read that would become an atomic operation ends without a result. A scenario can have such an operation instead.
 final class ReadTable {

@@ -112,7 +112,7 @@ final class RegisterRelation {
         }
     }
 
-    /// As `Acceptor` in `NodeCore`: a replica that is catching up merges, and abstains.
+    /// As `Acceptor` in `NodeRequests`: a replica that is catching up merges, and abstains.
     private func exchange(
         _ proposer: ProposerTable.Proposer, under fingerprint: Fingerprint, with node: Int, _ state: RegisterState,
         _ emit: ModelCluster.Emit
@@ -133,7 +133,7 @@ final class RegisterRelation {
         }
     }
 
-    /// As `servePeer` in `NodeCore`: a replica answers if it has the reader's owners and holders, and vouches for a
+    /// As `servePeer` in `NodeRequests`: a replica answers if it has the reader's owners and holders, and vouches for a
     /// register only if it has the same membership.
     private func answer(_ read: ReadTable.Read, _ state: RegisterState, _ emit: ModelCluster.Emit) {
         let wanted = views[read.view].fingerprint

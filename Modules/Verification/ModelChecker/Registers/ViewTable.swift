@@ -1,5 +1,5 @@
 import Coordinator
-import ReplicaHandoff
+import ReplicaSync
 import Ring
 import StateMachines
 

@@ -1,7 +1,6 @@
 import Coordinator
 import Histories
 import StateMachines
-import WireFormat
 
 /// The clients of atomic operations in a run, and their checks. A ``RunJudge`` passes their events on.
 struct AtomicJudge {

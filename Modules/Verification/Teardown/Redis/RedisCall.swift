@@ -1,5 +1,4 @@
 import StateMachines
-import WireFormat
 
 /// A command or a transaction at the atomic Redis port or on a table, and how it has ended.
 struct RedisCall: Equatable, Sendable, CustomStringConvertible {

@@ -2,7 +2,7 @@ import Histories
 
 extension RunRecord {
     /// Judges the record, and returns an HTML page that shows what happened in the run, and when.
-    public mutating func report() throws(RunRecordFailure) -> String {
+    package mutating func report() throws(RunRecordFailure) -> String {
         var events: [(time: Int64, event: RunEvent)] = []
         let judge = try replayed { time, event in
             switch event {

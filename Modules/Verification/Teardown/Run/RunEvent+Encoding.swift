@@ -1,7 +1,6 @@
 import Coordinator
 import Histories
 import StateMachines
-import WireFormat
 
 // A tag of one byte, then the fields. Numbers are varints, and texts have a length prefix.
 //

@@ -2,7 +2,7 @@ import StateMachines
 
 extension RunRecord {
     /// Judges the record without any cluster, with the same result as the run had. Keeps the whole history in memory.
-    public mutating func judged() throws(RunRecordFailure) -> RunVerdict {
+    package mutating func judged() throws(RunRecordFailure) -> RunVerdict {
         let judge = try replayed()
         return RunVerdict(judge, of: description)
     }

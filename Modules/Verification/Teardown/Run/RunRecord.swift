@@ -1,6 +1,6 @@
 import Glibc
 import StateMachines
-import WireFormat
+import ZlibDeflate
 
 /// The record of a run: what it consisted of, and all of its events with their times.
 ///
@@ -12,17 +12,17 @@ import WireFormat
 /// The file is a sequence of `ZlibBatch`es, each written at once. The first entry is the ``RunDescription``; each of
 /// the others is an event, preceded by the nanoseconds since the last one. If the program was killed during a run, the
 /// last batch may be cut off, and the record ends before it.
-public struct RunRecord {
+package struct RunRecord {
     /// What was run.
-    public let description: RunDescription
+    package let description: RunDescription
     private var file: ByteBuffer
     private var entries: ArraySlice<ByteBuffer>
     private var time: Int64 = 0
     /// Whether the file ends in the middle of a batch.
-    public private(set) var isCutOff = false
+    package private(set) var isCutOff = false
 
     /// Opens a record, and reads the file into memory.
-    public init(_ path: String) throws(RunRecordFailure) {
+    package init(_ path: String) throws(RunRecordFailure) {
         try self.init(try Self.read(path), path: path)
     }
 
@@ -80,9 +80,9 @@ public struct RunRecord {
 }
 
 /// Why a record cannot be written, read or judged.
-public struct RunRecordFailure: Error, CustomStringConvertible {
+package struct RunRecordFailure: Error, CustomStringConvertible {
     /// What happened, to which file, and why.
-    public let description: String
+    package let description: String
 
     init(_ description: String) {
         self.description = description

@@ -1,6 +1,6 @@
 import Glibc
 import StateMachines
-import WireFormat
+import ZlibDeflate
 
 /// Appends the events of a run to a file while they happen, so that a record exists however the run ends.
 ///

@@ -1,4 +1,4 @@
-public import Causality
+import Causality
 import StateMachines
 
 /// The values of a system that keeps one plain value for each key, in the form that the checkers judge.

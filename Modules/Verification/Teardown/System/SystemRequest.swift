@@ -1,4 +1,4 @@
-public import Coordinator
+import Coordinator
 
 /// What a ``SystemClient`` is to send to its node.
 public enum SystemRequest: Equatable, Sendable {

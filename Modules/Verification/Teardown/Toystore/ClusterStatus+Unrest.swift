@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 
 extension ClusterStatus {
     /// Returns what a cluster of `count` members still has to do until its copies agree, or `nil`.

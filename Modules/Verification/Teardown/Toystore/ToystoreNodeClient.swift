@@ -3,9 +3,9 @@ import Coordinator
 import NIOCore
 import NIOPosix
 import RPC
+import RPCFraming
 import StateMachines
 import Synchronization
-import WireFormat
 
 /// A client of one Toystore node, over RPC: the responses have dots and tombstones, which the checkers need. Some
 /// writes go over HTTP.

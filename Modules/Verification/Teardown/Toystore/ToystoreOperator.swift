@@ -1,5 +1,5 @@
-import ClusterAdministration
 import ClusterClient
+import ClusterMessages
 import Coordinator
 import Foundation
 import NIOCore

@@ -1,4 +1,4 @@
-import ClusterAdministration
+import ClusterMessages
 import Glibc
 
 /// Toystore behind the protocol of Teardown.

@@ -1,4 +1,3 @@
-import NodeCore
 import Ring
 import StateMachines
 
@@ -27,11 +26,10 @@ package struct ArchiverChoice: Sendable {
         self.members = members
     }
 
-    package init(in view: ClusterView) {
-        let isWhole: Bool = ClusterCondition(of: view.ring).isWhole
-        let admitted = view.ring.members.filter { isWhole && $0.effectiveState != .waiting }
-        let nodes = admitted.map { Node($0.id, bootID: $0.bootID, isReachable: view.isReachable($0.id)) }
-        self.init(at: view.own, among: nodes)
+    package init(at own: NodeID, in ring: HashRing, isReachable: (NodeID) -> Bool) {
+        let isWhole: Bool = ClusterCondition(of: ring).isWhole
+        let admitted = ring.members.filter { isWhole && $0.effectiveState != .waiting }
+        self.init(at: own, among: admitted.map { Node($0.id, bootID: $0.bootID, isReachable: isReachable($0.id)) })
     }
 
     package func role(given candidates: [ArchiverCandidate]) -> Archiver.Role {

@@ -7,36 +7,36 @@ import StateMachines
 /// A *false verdict* is a report that a healthy member is unreachable. Those by healthy members are also counted
 /// separately. The time to detect real failures is measured in runs that block C members once, for longer than
 /// detection takes.
-public struct LifeguardExperiment: Sendable {
+package struct LifeguardExperiment: Sendable {
     /// The parameters of one run.
-    public struct Cell: Sendable {
+    package struct Cell: Sendable {
         /// The number of members that are blocked at the same time.
-        public let concurrency: Int
+        package let concurrency: Int
         /// How long they are blocked, in milliseconds.
-        public let duration: Int
+        package let duration: Int
         /// The time between two blocks in milliseconds; `nil` for a single block, to measure the detection time.
-        public let interval: Int?
+        package let interval: Int?
         /// The number of the run among those with the same parameters.
-        public let repetition: Int
+        package let repetition: Int
     }
 
     /// The results of a variant's runs so far.
-    public struct Tally: Sendable, Equatable {
+    package struct Tally: Sendable, Equatable {
         /// Runs with repeated blocks.
-        public private(set) var runs = 0
+        package private(set) var runs = 0
         /// Runs with a single block.
-        public private(set) var detectionRuns = 0
+        package private(set) var detectionRuns = 0
         /// Reports of healthy members as unreachable.
-        public internal(set) var falseVerdicts = 0
+        package internal(set) var falseVerdicts = 0
         /// Such reports by members that were never blocked.
-        public internal(set) var falseVerdictsAtHealthy = 0
+        package internal(set) var falseVerdictsAtHealthy = 0
         /// Seconds from the block to the first report by a healthy member.
-        public internal(set) var detections: [Double] = []
+        package internal(set) var detections: [Double] = []
         /// Seconds from the block until all healthy members have reported the blocked one.
-        public internal(set) var disseminations: [Double] = []
+        package internal(set) var disseminations: [Double] = []
 
         /// Creates a tally without runs.
-        public init() {}
+        package init() {}
 
         mutating func count(_ cell: Cell) {
             if cell.interval == nil {
@@ -47,7 +47,7 @@ public struct LifeguardExperiment: Sendable {
         }
 
         /// Adds the results of other runs.
-        public mutating func merge(_ other: Tally) {
+        package mutating func merge(_ other: Tally) {
             runs += other.runs
             detectionRuns += other.detectionRuns
             falseVerdicts += other.falseVerdicts
@@ -67,7 +67,7 @@ public struct LifeguardExperiment: Sendable {
     private static let length = 120_000
 
     /// The parameters of all runs, in order.
-    public let cells: [Cell]
+    package let cells: [Cell]
     private let seed: UInt64
     private let readingTime: Int64
 
@@ -76,7 +76,7 @@ public struct LifeguardExperiment: Sendable {
     ///
     /// - Parameter readingTime: How long an unblocked member needs to read each message that has arrived; if it is
     ///   zero, the member reads all of them at once.
-    public init(isFull: Bool, seed: UInt64 = 1, readingTime: Duration = .zero) {
+    package init(isFull: Bool, seed: UInt64 = 1, readingTime: Duration = .zero) {
         self.seed = seed
         self.readingTime = readingTime.nanoseconds
         var cells: [Cell] = []
@@ -105,14 +105,14 @@ public struct LifeguardExperiment: Sendable {
 
     /// All runs under each variant, which is given by its index in `LifeguardVariant.allCases`. The order is random
     /// because some runs take twenty times as long as others: so the elapsed time predicts the time that is left.
-    public var runs: [(cell: Cell, row: Int)] {
+    package var runs: [(cell: Cell, row: Int)] {
         let rows = LifeguardVariant.allCases.indices
         var generator = SeededGenerator(seed: seed)
         return cells.flatMap { cell in rows.map { (cell, $0) } }.shuffled(using: &generator)
     }
 
     /// Does one run under one variant. Each variant blocks the same members at the same times.
-    public func run(_ cell: Cell, _ variant: LifeguardVariant) -> Tally {
+    package func run(_ cell: Cell, _ variant: LifeguardVariant) -> Tally {
         var generator = SeededGenerator(
             seed: seed &* 1_000_003 &+ UInt64(cell.repetition) &* 10_007 &+ UInt64(cell.concurrency)
                 &+ UInt64(cell.duration) << 20 &+ UInt64(cell.interval ?? 0) << 40)

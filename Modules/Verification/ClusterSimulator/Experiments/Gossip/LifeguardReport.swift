@@ -1,7 +1,7 @@
 import ProcessOutput
 
 /// The paper's results next to ours, and which of ours are outside the tolerance.
-public struct LifeguardReport: Sendable {
+package struct LifeguardReport: Sendable {
     /// The maximum number of false verdicts with Lifeguard, as a share of those with SWIM.
     static let falseVerdictLimit = 0.03
     /// The same for false verdicts at healthy members.
@@ -12,10 +12,10 @@ public struct LifeguardReport: Sendable {
     static let medianTolerance = 0.3
 
     /// The tallies of the variants, in the order of `LifeguardVariant.allCases`.
-    public let tallies: [LifeguardExperiment.Tally]
+    package let tallies: [LifeguardExperiment.Tally]
 
     /// Creates a report from one tally for each variant.
-    public init(_ tallies: [LifeguardExperiment.Tally]) {
+    package init(_ tallies: [LifeguardExperiment.Tally]) {
         precondition(tallies.count == LifeguardVariant.allCases.count, "\(tallies.count) tallies")
         self.tallies = tallies
     }
@@ -25,7 +25,7 @@ public struct LifeguardReport: Sendable {
     }
 
     /// The results that are outside the tolerance, one sentence each.
-    public var deviations: [String] {
+    package var deviations: [String] {
         var deviations: [String] = []
         let swim = tally(.swim)
         let lifeguard = tally(.lifeguard)
@@ -56,7 +56,7 @@ public struct LifeguardReport: Sendable {
     }
 
     /// The results as a table.
-    public var table: String {
+    package var table: String {
         let swim = tally(.swim)
         var table = Table(figures: [
             [

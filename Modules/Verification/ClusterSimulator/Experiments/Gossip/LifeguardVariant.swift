@@ -1,7 +1,7 @@
-public import Gossip
+import Gossip
 
 /// A row of the paper's table: which components of Lifeguard are on.
-public enum LifeguardVariant: String, CaseIterable, Sendable {
+package enum LifeguardVariant: String, CaseIterable, Sendable {
     case swim = "SWIM"
     case localHealthProbe = "LHA-Probe"
     case localHealthSuspicion = "LHA-Suspicion"
@@ -13,7 +13,7 @@ public enum LifeguardVariant: String, CaseIterable, Sendable {
     ///
     /// Everything that memberlist does not have is off: confirming the verdicts of others before they are adopted,
     /// restarting timers after a pause, and probing unreachable members.
-    public var configuration: GossipConfiguration {
+    package var configuration: GossipConfiguration {
         var configuration = GossipConfiguration.swim
         configuration.suspicionMultiplier = 5
         configuration.suspicionMaximumMultiplier = 6
@@ -30,7 +30,7 @@ public enum LifeguardVariant: String, CaseIterable, Sendable {
 
     /// The results of the paper (Dadgar, Phillips, Currey 2017, tables IV and V): false verdicts, those at healthy
     /// members, and the medians of first detection and full dissemination in seconds.
-    public var published: (falseVerdicts: Int, atHealthy: Int, detection: Double, dissemination: Double) {
+    package var published: (falseVerdicts: Int, atHealthy: Int, detection: Double, dissemination: Double) {
         switch self {
         case .swim: (339_002, 1326, 12.44, 12.90)
         case .localHealthProbe: (229_574, 436, 12.42, 12.90)

@@ -1,39 +1,39 @@
-public import Gossip
+import Gossip
 import StateMachines
 
 /// Measures the claims of the SWIM paper (Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style
 /// Process Group Membership Protocol", DSN 2002): the time to the first probe of a failed member, the load, and the
 /// longest gap between probes.
-public struct SwimExperiment: Sendable {
+package struct SwimExperiment: Sendable {
     /// How soon a member is probed after a given moment, in periods, rounded up.
-    public struct Detection: Sendable {
+    package struct Detection: Sendable {
         /// The number of members in the group.
-        public let members: Int
+        package let members: Int
         /// The number of measurements.
-        public let samples: Int
+        package let samples: Int
         /// The mean of the measurements.
-        public let mean: Double
+        package let mean: Double
         /// The standard error of the mean.
-        public let standardError: Double
+        package let standardError: Double
         /// The longest time between two probes of the same target by the same member, in periods; `nil` if the group is
         /// too large to measure it.
-        public let longestGap: Double?
+        package let longestGap: Double?
     }
 
     /// The rate at which a member sends.
-    public struct Load: Sendable {
+    package struct Load: Sendable {
         /// The number of members in the group.
-        public let members: Int
+        package let members: Int
         /// Datagrams per member and second, and their bytes without the headers of UDP and IP.
-        public let datagrams, bytes: Double
+        package let datagrams, bytes: Double
     }
 
     /// The seconds from a crash to the first suspicion, to the first verdict and to the last verdict.
-    public struct Crash: Sendable {
+    package struct Crash: Sendable {
         /// The number of members in the group.
-        public let members: Int
+        package let members: Int
         /// The means over several crashes.
-        public let suspicion, firstVerdict, lastVerdict: Double
+        package let suspicion, firstVerdict, lastVerdict: Double
     }
 
     /// The size of the largest group for which gaps are measured. Larger ones would take too long.
@@ -42,7 +42,7 @@ public struct SwimExperiment: Sendable {
     private let seed: UInt64
 
     /// Creates an experiment. The seed determines all results.
-    public init(seed: UInt64 = 1) {
+    package init(seed: UInt64 = 1) {
         self.seed = seed
     }
 
@@ -56,7 +56,7 @@ public struct SwimExperiment: Sendable {
     /// Measures how soon each member is probed after several moments: a failure at that moment would be noticed then.
     /// In small groups, also measures how long any member takes to probe the same target again, over four rounds of
     /// probes.
-    public func detection(members count: Int, samples: Int) -> Detection {
+    package func detection(members count: Int, samples: Int) -> Detection {
         var world = world(count, .swim)
         world.isRecordingProbes = true
         var periods: [Double] = []
@@ -91,7 +91,7 @@ public struct SwimExperiment: Sendable {
     }
 
     /// Counts what members send in a minute, while all are running or after one has crashed.
-    public func load(members count: Int, _ configuration: GossipConfiguration, isOneDead: Bool = false) -> Load {
+    package func load(members count: Int, _ configuration: GossipConfiguration, isOneDead: Bool = false) -> Load {
         var world = world(count, configuration)
         world.isCountingBytes = true
         if isOneDead {
@@ -104,7 +104,7 @@ public struct SwimExperiment: Sendable {
     }
 
     /// Crashes one member after another, and measures how soon the others notice.
-    public func crashes(members count: Int, _ configuration: GossipConfiguration, crashes: Int) -> Crash {
+    package func crashes(members count: Int, _ configuration: GossipConfiguration, crashes: Int) -> Crash {
         var world = world(count, configuration)
         var times: [[Double]] = [[], [], []]
         for victim in 0..<crashes {

@@ -2,21 +2,21 @@ import Gossip
 import ProcessOutput
 
 /// SWIM's claims next to our measurements, and which of these are outside the tolerance.
-public struct SwimReport: Sendable {
+package struct SwimReport: Sendable {
     /// The sizes of the groups that are measured.
-    public static let sizes = [10, 100, 1000]
+    package static let sizes = [10, 100, 1000]
     /// The maximum relative error of the mean time to the first probe, in addition to twice its standard error.
     static let detectionTolerance = 0.02
     /// The maximum relative difference of the load from two datagrams per period.
     static let loadTolerance = 0.1
 
     /// The results as tables.
-    public let table: String
+    package let table: String
     /// The results that are outside the tolerance, one sentence each.
-    public let deviations: [String]
+    package let deviations: [String]
 
     /// Runs the experiment, and reports the results.
-    public init(_ experiment: SwimExperiment, sizes: [Int] = Self.sizes, samples: Int = 20_000, crashes: Int = 3) {
+    package init(_ experiment: SwimExperiment, sizes: [Int] = Self.sizes, samples: Int = 20_000, crashes: Int = 3) {
         var deviations: [String] = []
         var detection = Table(figures: [
             ["members", "first probe, periods", "± 2 σ", "expected", "longest gap, rounds"]

@@ -1,8 +1,8 @@
 /// Compares production objects with causal histories, and shows the sibling explosion that dotted version vectors
 /// prevent.
-public enum CausalityExperiment {
+package enum CausalityExperiment {
     /// Does this many random runs.
-    public static func run(runs: Int) -> ExperimentReport {
+    package static func run(runs: Int) -> ExperimentReport {
         var report = ExperimentReport("Causality against causal histories, \(runs) random runs")
         var errors = 0
         for seed in 0..<UInt64(max(runs, 0)) {

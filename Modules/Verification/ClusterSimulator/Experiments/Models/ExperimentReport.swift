@@ -1,13 +1,13 @@
 import ProcessOutput
 
 /// The results of an experiment next to those that were published or predicted.
-public struct ExperimentReport: Sendable {
+package struct ExperimentReport: Sendable {
     /// What the experiment did, in one line.
-    public let title: String
+    package let title: String
     /// The results as lines of text.
-    public private(set) var lines: [String] = []
+    package private(set) var lines: [String] = []
     /// The results that are outside their tolerance; empty if everything was reproduced.
-    public private(set) var failures: [String] = []
+    package private(set) var failures: [String] = []
 
     /// Creates a report without results.
     package init(_ title: String) {
@@ -43,7 +43,7 @@ public struct ExperimentReport: Sendable {
     }
 
     /// The report as text, with the verdict at the end.
-    public var text: String {
+    package var text: String {
         let verdict = failures.isEmpty ? ["reproduced"] : failures.map { "NOT reproduced: \($0)" }
         return ([title] + lines + verdict).joined(separator: "\n")
     }

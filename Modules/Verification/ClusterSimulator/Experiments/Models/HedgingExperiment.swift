@@ -1,10 +1,10 @@
 import Coordinator
-import NodeCore
+import NodeRequests
 import StateMachines
 
 /// Measures how hedging reduces the tail latency of reads that need two of three responses, with Yammer's delays and
 /// the coordination and hedge delay of production.
-public enum HedgingExperiment {
+package enum HedgingExperiment {
     private enum Policy: CaseIterable {
         case two, three, hedged
 
@@ -38,7 +38,7 @@ public enum HedgingExperiment {
     }
 
     /// Simulates this many reads with each policy.
-    public static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
+    package static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
         var report = ExperimentReport(
             "Hedged reads, R=2 of 3, Yammer's delays, \(runs) reads for each row, seed \(seed)")
         var table = [

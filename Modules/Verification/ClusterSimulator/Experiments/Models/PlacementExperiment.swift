@@ -3,9 +3,9 @@ import StateMachines
 
 /// Measures placement by the production ring: balance, data movement, data loss when members fail, and figure 8 of the
 /// Dynamo paper.
-public enum PlacementExperiment {
+package enum PlacementExperiment {
     /// Draws this many rings of each reference model, and a few production rings.
-    public static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
+    package static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
         var report = ExperimentReport("Placement, N=3, \(runs) rings of each model, seed \(seed)")
         addBalance(runs, seed, to: &report)
         addSizes(seed, to: &report)

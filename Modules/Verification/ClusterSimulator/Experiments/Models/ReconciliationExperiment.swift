@@ -1,9 +1,9 @@
-import Reconciliation
+import ReplicaSync
 import StateMachines
 
 /// Measures how many cells it takes to find a difference between two sets. Common items cancel exactly, so the sets
 /// have none.
-public enum ReconciliationExperiment {
+package enum ReconciliationExperiment {
     /// Numbers of differing items with the cells for each that a model predicted. Yang and others (2024) give 1.72 as
     /// the peak at four items, and 1.35 as the limit.
     private static let predictions = [(2, 1.6), (4, 1.72), (200, 1.46), (2000, 1.38), (20_000, 1.38)]
@@ -11,7 +11,7 @@ public enum ReconciliationExperiment {
     private static let cellByteCount = 21.0
 
     /// Decodes about this many items for each size of the difference.
-    public static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
+    package static func run(runs: Int, seed: UInt64 = 1) -> ExperimentReport {
         var report = ExperimentReport(
             "Rateless IBLT, two items for each changed key, \(runs) items a row, seed \(seed)")
         var table = [["changed keys", "cells per item predicted", "needed", "sent in batches", "batches", "KB sent"]]

@@ -5,7 +5,7 @@ import StateMachines
 /// Measures the staleness of partial quorums in the WARS model (Bailis et al., 2012) with the coordination of
 /// production. A put goes to three replicas and is acknowledged by W of them. A get that begins `t` later is fresh if
 /// one of its first R responses comes from a replica that the write had reached. There is no read repair.
-public enum StalenessExperiment {
+package enum StalenessExperiment {
     private struct Row {
         let model: DelayModel
         let (read, write): (Int, Int)
@@ -26,7 +26,7 @@ public enum StalenessExperiment {
     /// Simulates this many writes for each row, each with one read. The tolerance applies to the predicted
     /// milliseconds. With 400,000 writes the sampling error of the heaviest tail is about 4 %, and it is inversely
     /// proportional to the square root of their number.
-    public static func run(runs: Int, tolerance: Double = 0.2, seed: UInt64 = 1) -> ExperimentReport {
+    package static func run(runs: Int, tolerance: Double = 0.2, seed: UInt64 = 1) -> ExperimentReport {
         var report = ExperimentReport("Staleness of partial quorums, N=3, \(runs) writes for each row, seed \(seed)")
         var table = [
             [

@@ -1,8 +1,8 @@
 import GroupKinds
 import Histories
-import NodeCore
 import Ring
 import RowGroups
+import SimulatedNode
 import StateMachines
 import Storage
 import TableEngine

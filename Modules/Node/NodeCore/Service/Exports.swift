@@ -1,2 +1,0 @@
-// The types of `NodeService` that the client shares.
-@_exported public import ClusterAdministration

@@ -1,0 +1,99 @@
+import Coordinator
+import Hashing
+import Ring
+import StateMachines
+import Storage
+
+/// Packs the reads by hash of one batch into one frame, and likewise the answers "the same". Any other answer has its
+/// own frame. A frame ends when the next read is for another node, which is rare among three (`ReadPartner`).
+///
+///     request   for each read: its ID 8 · length 2 · a PeerRequest
+///     reply     for each read whose copy is the same: its ID 8
+package struct ReadBundles {
+    /// The size from which a frame takes nothing further.
+    private static let byteTarget: Int = 16 << 10
+
+    private var reads: (node: NodeID, bytes: ByteBuffer, calls: [CallID]) = (.zero, ByteBuffer(), [])
+    private var answers: (connection: UInt32, bytes: ByteBuffer) = (0, ByteBuffer())
+
+    package init() {}
+
+    package var hasReads: Bool { !reads.calls.isEmpty }
+
+    /// Returns whether a request belongs in a frame.
+    package func takes(_ request: PeerRequest) -> Bool {
+        if case .read(_, _, _, _?) = request { true } else { false }
+    }
+
+    /// Returns whether an answer belongs in a frame.
+    package func takes(_ response: PeerResponse) -> Bool {
+        if case .same = response { true } else { false }
+    }
+
+    package func hasRoom(forReadOf node: NodeID) -> Bool {
+        reads.node == node && reads.bytes.readableBytes < Self.byteTarget
+    }
+
+    package func hasRoom(forAnswerOver connection: UInt32) -> Bool {
+        answers.connection == connection && answers.bytes.readableBytes < Self.byteTarget
+    }
+
+    /// Adds a read. If there is no room for it, the earlier ones have to be sent first.
+    package mutating func add(_ read: PeerRequest, to node: NodeID, call: CallID) {
+        reads.node = node
+        reads.calls.append(call)
+        reads.bytes.writeMultipleIntegers(call.rawValue, UInt16(0))
+        let start: Int = reads.bytes.writerIndex
+        read.encode(into: &reads.bytes)
+        reads.bytes.setInteger(UInt16(reads.bytes.writerIndex - start), at: start - 2)
+    }
+
+    /// Adds an answer, on the same condition.
+    package mutating func add(answerTo requestID: UInt64, over connection: UInt32) {
+        if answers.bytes.readableBytes == 0 { answers.bytes.clear() }
+        answers.connection = connection
+        answers.bytes.writeInteger(requestID)
+    }
+
+    /// Passes the frame of the reads to `send`. If that returns false, returns their calls, which were not sent.
+    package mutating func sendReads(by send: (NodeID, ByteBuffer) -> Bool) -> [CallID] {
+        guard hasReads else { return [] }
+        let unsent: [CallID] = send(reads.node, reads.bytes) ? [] : reads.calls
+        reads.bytes.clear()
+        reads.calls.removeAll(keepingCapacity: true)
+        return unsent
+    }
+
+    package mutating func takeAnswers() -> (connection: UInt32, bytes: ByteBuffer)? {
+        guard answers.bytes.readableBytes > 0 else { return nil }
+        defer { answers.bytes.moveReaderIndex(to: answers.bytes.writerIndex) }
+        return answers
+    }
+
+    /// Returns the reads of a frame.
+    package static func unpack(reads payload: ByteBuffer) throws(DecodingFailure) -> [(id: UInt64, read: PeerRequest)] {
+        var (rest, reads): (ByteBuffer, [(id: UInt64, read: PeerRequest)]) = (payload, [])
+        reads.reserveCapacity(payload.readableBytes / 48 + 1)
+        repeat {
+            guard let id: UInt64 = rest.readInteger(), var read = rest.readLengthPrefixedSlice(as: UInt16.self) else {
+                throw .truncated("bundle of reads")
+            }
+            reads.append((id, try PeerRequest(decoding: &read)))
+        } while rest.readableBytes > 0
+        return reads
+    }
+
+    /// Passes on the calls that a frame answers with "the same".
+    package static func unpack(answers payload: ByteBuffer, into receive: (CallID) -> Void) {
+        var rest: ByteBuffer = payload
+        while let id: UInt64 = rest.readInteger() { receive(CallID(rawValue: id)) }
+    }
+
+    /// Returns whether the index alone answers a read with "the same". Any other read is for the shard.
+    package static func findsSameCopy(_ read: PeerRequest, in reader: ObjectReader, under view: ClusterView) -> Bool {
+        guard case .read(let key, let placement, let generation, let hash?) = read else { return false }
+        let token: Token = view.ring.tokenSpace.token(of: key)
+        guard let known = view.knownCopy(withHash: hash, at: token, under: placement, generation) else { return false }
+        return reader.has(known, at: token.value)
+    }
+}
