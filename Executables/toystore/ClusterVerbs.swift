@@ -43,12 +43,17 @@ struct Status: Verb {
         if !cluster.json {
             try console.write(StatusReport(status, isWide: wide).text(for: console.screen))
         }
+        guard check || canStop else { return }
+        guard let problems = status.problems else {
+            throw CommandFailure(
+                .cannotServe, "the node's answer has no health check. Make sure that it has the release of toystore.")
+        }
         // These do not make a stop unsafe, and a restart may be their remedy.
         let harmless: [HealthProblem.Kind] = check ? [] : [.archive, .trigger, .room, .size, .access]
         let ignored: [String] = ignore + harmless.map(\.rawValue)
-        var reasons: [String] = status.judgedProblems.filter { !ignored.contains($0.kind) }.map(\.message)
+        var reasons: [String] = problems.filter { !ignored.contains($0.kind) }.map(\.message)
         if canStop, reasons.isEmpty, let lack = status.lackOfSpareCopy { reasons = [lack] }
-        if check || canStop, !reasons.isEmpty { throw CommandFailure(.no, reasons.joined(separator: "\n")) }
+        if !reasons.isEmpty { throw CommandFailure(.no, reasons.joined(separator: "\n")) }
     }
 }
 
@@ -92,11 +97,6 @@ struct Locate: Verb {
         let report = LocationReport(try NodeJSON.decode(KeyLocation.self, from: json), of: key)
         try console.write(report.text(for: console.screen))
     }
-}
-
-extension ClusterStatus {
-    /// The cluster's problems. A node of release 0.3 sends only the figures from which they follow.
-    var judgedProblems: [HealthProblem] { problems ?? ClusterHealth.problems(in: self) }
 }
 
 extension ConnectionOptions {

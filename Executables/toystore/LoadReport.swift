@@ -78,12 +78,11 @@ struct LoadReport {
     /// Returns the totals, the members, and the databases and tables, as many as fit into `lines`.
     func text(for screen: Screen, lines: Int = .max) -> String {
         let head = screen.wrapped(totals + "\n\n")
-        let unreported = entries.count { $0.member.answered && $0.member.load == nil }
         let usage = UsageReport(rows: status.usage ?? [])
             .section(for: screen, lines: max(lines / 3, lines - entries.count - 6))
         // The titles of the columns and the notes below the table need room too.
         let taken: Int = (head + usage).count { $0 == "\n" }
-        let free = lines - taken - (unreported > 0 ? 3 : 2)
+        let free = lines - taken - 2
         let room = max(1, entries.count <= free ? free : free - 1)
         var table = Table(columns: [.left, .left] + Array(repeating: .right, count: 9))
         table.add(
@@ -105,7 +104,6 @@ struct LoadReport {
         }
         var text = head + table.text(for: screen)
         if entries.count > room { text += "and \(entries.count - room) more: --sort chooses the first\n" }
-        if unreported > 0 { text += "\(unreported) of the members cannot report a load: upgrade them\n" }
         return text + usage
     }
 

@@ -77,7 +77,8 @@ struct StatusReport {
     private var problems: String {
         let hasDownMembers = present.contains { !$0.reachable }
         let shown = ([.moving] + (hasDownMembers ? [.unreachable] : []) as [HealthProblem.Kind]).map(\.rawValue)
-        return status.judgedProblems.filter { !shown.contains($0.kind) && status.notes?.contains($0.message) != true }
+        return (status.problems ?? [])
+            .filter { !shown.contains($0.kind) && status.notes?.contains($0.message) != true }
             .map { $0.message + "\n" }.joined()
     }
 

@@ -47,12 +47,6 @@ import Testing
         #expect(ClusterHealth.problems(in: status, expectsAnswers: false).isEmpty)
     }
 
-    @Test mutating func `a member of an earlier release is judged by its numbers`() {
-        status.members[1].damagedRecords = 2
-        status.members[2].quarantinedKeys = 1
-        #expect(kinds == ["damage", "quarantine"] && messages[0].contains("--accept-loss on"))
-    }
-
     @Test mutating func `moving partitions differ from a departure that is held back`() {
         status.members[0].partitionsMissing = 1
         status.members[1].state = "leaving"
@@ -67,7 +61,7 @@ import Testing
 
     @Test mutating func `many problems of one kind do not hide those of another`() {
         status = Self.status(of: 100)
-        for index in 0..<100 { status.members[index].damagedRecords = 1 }
+        for index in 0..<100 { status.members[index].problems = [HealthProblem(.damage, "\(index)")] }
         status.members[99].state = "joining"
         #expect(kinds == Array(repeating: "damage", count: 8) + ["moving"])
         #expect(messages.contains("and 93 more problems of the kind damage"))

@@ -23,9 +23,8 @@ enum Canned {
         func member(_ id: String, _ name: String, held: Int = 4, state: String = "up") -> MemberStatus {
             MemberStatus(
                 id: id, name: name, address: address ?? "\(name):7400", http: "", zone: "", weight: 100, state: state,
-                reachable: !down.contains(name), partitionsOwned: 4, partitionsHeld: held, answered: true, keys: 1,
-                bytes: 1,
-                hintsPending: 0, version: "1.0")
+                reachable: !down.contains(name), partitionsOwned: 4, partitionsHeld: held, partitionsMissing: 4 - held,
+                answered: true, keys: 1, bytes: 1, hintsPending: 0, version: "1.0")
         }
         return ClusterStatus(
             cluster: "toys", epoch: 9, partitions: 4, replicas: 2, self: own,

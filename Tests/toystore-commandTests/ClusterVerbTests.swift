@@ -37,6 +37,7 @@ import Testing
         var west = SiteStatus(name: "west", reachable: false, localQuorum: false)
         (east.allReported, west.pendingWrites, west.behindSeconds, west.predatesRestart) = (false, 30, 200, true)
         status.sites = [east, west]
+        status.problems = ClusterHealth.problems(in: status)
         try await StoringNode.run(json: status.json) { node in
             let shown = await node.toystore("status", "--check")
             #expect(shown.status == .no)
@@ -85,6 +86,7 @@ import Testing
     @Test func `status can include former members, and check the others`() async throws {
         var status = status()
         status.members[0].freeBytes = 3 << 30
+        status.problems = ClusterHealth.problems(in: status)
         try await StoringNode.run(json: status.json) { node in
             let wide = await node.toystore("status", "--wide")
             #expect(wide.text.contains("  left  ") && wide.text.contains(#/  VERSION  ZONE  ID\n/#))
@@ -99,6 +101,7 @@ import Testing
     @Test func `the check fails for a member that has just stopped answering`() async throws {
         var status = status()
         status.members[1].reachable = true
+        status.problems = ClusterHealth.problems(in: status)
         try await StoringNode.run(json: status.json) { node in
             let checked = await node.toystore("status", "--check")
             #expect(checked.status == .no && checked.complaint == "toystore: no answer from bo\n")
@@ -116,13 +119,10 @@ import Testing
         }
     }
 
-    @Test func `the check fails for damage at a node of an earlier release`() async throws {
-        var status = status()
-        status.members.removeLast(2)
-        status.members[0].damagedRecords = 1
-        try await StoringNode.run(json: status.json) { node in
+    @Test func `the check fails if the answer has no list of problems`() async throws {
+        try await StoringNode.run(json: status().json) { node in
             let checked = await node.toystore("status", "--check")
-            #expect(checked.status == .no && checked.complaint.contains("--accept-loss on"))
+            #expect(checked.status == .cannotServe && checked.complaint.contains("has no health check"))
         }
     }
 

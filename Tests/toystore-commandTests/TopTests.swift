@@ -33,17 +33,15 @@ extension MemberStatus {
 
     @Test func `a rate is shown only for a member that has reported twice without a restart`() {
         let report = report(
-            from: [.init(named: "old"), .init(named: "restarted", gets: 90), .init(named: "working", gets: 1000)],
-            to: [.init(named: "old"), .init(named: "restarted", gets: 5), .init(named: "working", gets: 5000)])
+            from: [.init(named: "restarted", gets: 90), .init(named: "working", gets: 1000)],
+            to: [.init(named: "restarted", gets: 5), .init(named: "working", gets: 5000)])
         #expect(
             report.text(for: Screen()) == """
-                cluster toys: 3 members, 2 000 gets/s, 0 puts/s, 0 failures/s
+                cluster toys: 2 members, 2 000 gets/s, 0 puts/s, 0 failures/s
 
                 NAME       STATE  GETS/S  PUTS/S  FAILS/S     P50      P99  KEYS     DISK  FREE  HINTS
                 working    up      2 000       0        0  850 µs  12.3 ms     7  2.0 KiB     -      0
-                old        up          -       -        -       -        -     7        -     -      0
                 restarted  up          -       -        -  850 µs  12.3 ms     7  2.0 KiB     -      0
-                1 of the members cannot report a load: upgrade them
 
                 """)
     }

@@ -17,7 +17,7 @@ package enum ClusterHealth {
     ) -> [HealthProblem] {
         let members = status.members.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         let present = members.filter(\.isPresent)
-        var all = members.flatMap(reports(of:))
+        var all = members.flatMap { $0.problems ?? [] }
         if !status.absences.isEmpty {
             // The other members would repeat it.
             all.removeAll { [.unreachable, .catchup].contains(HealthProblem.Kind(rawValue: $0.kind)) }
@@ -30,17 +30,6 @@ package enum ClusterHealth {
         }
         all += present.compactMap(unfinishedChange(of:)) + [known].compactMap(\.self)
         return ordered(all)
-    }
-
-    /// Returns what a member has reported. A node of release 0.3 reports only numbers.
-    private static func reports(of member: MemberStatus) -> [HealthProblem] {
-        if let problems = member.problems { return problems }
-        var problems: [HealthProblem] = []
-        if member.damagedRecords ?? 0 > 0 { problems.append(.damage(at: member.name)) }
-        if let count = member.quarantinedKeys {
-            problems.append(.quarantine(of: count, at: member.name, address: member.address))
-        }
-        return problems
     }
 
     private static func unfinishedChange(of member: MemberStatus) -> HealthProblem? {
@@ -72,14 +61,6 @@ package enum ClusterHealth {
 }
 
 extension HealthProblem {
-    /// Returns the problem of a member whose store has damaged records, or may lack some.
-    package static func damage(at name: String) -> HealthProblem {
-        HealthProblem(
-            .damage,
-            "\(name) has damaged records: if the other owners do not restore them soon, write the keys again, "
-                + "or start it once with --accept-loss on to give up what is lost")
-    }
-
     /// Returns the problem of a member with values that are not served until an operator decides.
     package static func quarantine(of count: Int, at name: String, address: String) -> HealthProblem {
         HealthProblem(
@@ -94,11 +75,8 @@ extension Wording {
 }
 
 extension MemberStatus {
-    /// The number of partitions that the member owns but does not have yet. A node of release 0.1 does not report it;
-    /// then it is at least this difference.
-    package var missing: Int {
-        Self.clamped(partitionsMissing ?? Self.clamped(partitionsOwned) - Self.clamped(partitionsHeld))
-    }
+    /// The number of partitions that the member owns but does not have yet.
+    package var missing: Int { Self.clamped(partitionsMissing ?? 0) }
 
     /// Limits a number of partitions to what a ring can have, so that calculations with it cannot overflow.
     package static func clamped(_ partitions: Int) -> Int { min(max(partitions, 0), 1 << 16) }

@@ -17,18 +17,16 @@ public struct ClusterStatus: Hashable, Sendable, Codable {
     /// The transfers to and from the node that returned the status, and those that the other members report.
     public var transfers: [TransferStatus]
     /// What an operator should know, in a sentence each: too few copies or zones, and changes that are held back.
-    /// Absent if the node runs a release before 0.2.
     public var notes: [String]?
     /// What keeps the cluster from serving, or from making progress, the most urgent first; empty if it is healthy.
-    /// Absent if the node runs release 0.3 or an earlier one.
     public var problems: [HealthProblem]?
-    /// The atomic databases and the busiest tables. Absent if there are none, or the node runs 0.5 or earlier.
+    /// The atomic databases and the busiest tables. Absent if there are none.
     package var usage: [DataUsage]?
     /// Absent unless a member runs with `--archive`, and in a standby.
     package var archive: ArchiveSummary?
     /// Absent unless the cluster is a standby.
     package var standby: StandbySummary?
-    /// The sites, ordered by name. Absent if there are none, or if the node runs 0.7 or earlier.
+    /// The sites, ordered by name. Absent if there are none.
     package var sites: [SiteStatus]?
 
     /// Creates a status from its parts.
@@ -57,8 +55,7 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     public var address: String
     /// The host and port of the HTTP API; empty if it is off.
     public var http: String
-    /// The host and port of the Redis protocol. Absent if it is off, or the node that returned the status runs release
-    /// 0.3 or an earlier one.
+    /// The host and port of the Redis protocol. Absent if it is off.
     public var redis: String?
     /// The member's zone.
     public var zone: String
@@ -75,8 +72,7 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     public var partitionsOwned: Int
     /// The number of partitions of which the member has published that it has all.
     public var partitionsHeld: Int
-    /// The number of partitions that the member owns but does not have yet. Absent if the node that returned the status
-    /// runs a release before 0.2.
+    /// The number of partitions that the member owns but does not have yet.
     public var partitionsMissing: Int?
     /// The number of partitions that the member has to receive or, if it is leaving, to hand over. Includes those that
     /// are done, unless it has started again since. Absent if all are done, or the member did not report it.
@@ -91,8 +87,7 @@ public struct MemberStatus: Hashable, Sendable, Codable {
     public var answered: Bool
     /// The number of keys with a value in the member's store, including expired ones.
     public var keys: Int
-    /// The number of deleted keys in the member's store. Absent if the member did not report it, or runs a release
-    /// before 0.2, which counts them in ``keys``.
+    /// The number of deleted keys in the member's store. Absent if the member did not report it.
     public var tombstones: Int?
     /// The size of both, in bytes.
     public var bytes: Int

@@ -62,11 +62,11 @@ package struct NodeStatistics: Hashable, Sendable {
     package var readRepairs: UInt64 = 0
     /// The number of keys in the node's quarantine.
     package var quarantinedKeys: UInt64 = 0
-    /// The size of the node's log on disk in bytes; `nil` if it has none, or from a release that does not report it.
+    /// The size of the node's log on disk in bytes; `nil` if it has none.
     package var diskBytes: UInt64?
-    /// The requests of the node's clients; `nil` from a release that does not report them.
+    /// The requests of the node's clients. The driver adds them.
     package var load: LoadSummary?
-    /// The problems that the node has found at itself; `nil` from a release that does not report them.
+    /// The problems that the node has found at itself. The driver adds them.
     package var problems: [HealthProblem]?
     /// The number of keys that the node has deleted before their expiry to make room, since it started.
     package var expiredEarly: UInt64 = 0
