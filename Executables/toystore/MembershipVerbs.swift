@@ -46,8 +46,6 @@ struct Plan: Verb {
     }
 
     func validate() throws {
-        // A node of an earlier release would make the other changes, and ignore this one.
-        guard changes.isEmpty || !balanceTables else { throw ValidationError("--balance-tables is a plan of its own.") }
         guard !changes.isEmpty || balanceTables else {
             throw ValidationError("Give a change: --leave, --remove, --replace, --weight, --zone or --admit.")
         }

@@ -48,8 +48,7 @@ import VirtualDisk
         #expect(!isMerged(without: owners.filter { $0.low > 3 }))
     }
 
-    @Test(arguments: [true, false])
-    func `a command that cannot compute the ring is told to upgrade`(isCurrent: Bool) throws {
+    @Test func `a merge says that its sender balances tables, and only an owner takes it`() throws {
         var membership = Membership()
         for var member in ring.members {
             member.softwareVersion = Member.ownSoftwareVersion
@@ -59,8 +58,9 @@ import VirtualDisk
         let balanced = HashRing(membership, configuration: ring.configuration)
         let batch = RestoreBatch([entry])
         var bytes = ByteBuffer()
-        batch.requests(in: isCurrent ? balanced : ring)[0].encode(into: &bytes)
+        batch.requests(in: balanced)[0].encode(into: &bytes)
         var request = try BackupRequest(decoding: &bytes)
+        #expect(request.balancesTables)
         request.member = NodeID(high: 9, low: 9)
         let reader = try TestCluster(1).members[0].store.reader
         let desk = BackupDesk(
@@ -69,7 +69,7 @@ import VirtualDisk
         guard case .screen(let write) = first, case .admit(let merge) = desk.screen(write),
             case .respond(let response) = desk.admit(merge, by: balanced)
         else { throw CancellationError() }
-        #expect(response.problem.hasSuffix(isCurrent ? "that it was sent" : "needs toystore 0.7 or later"))
+        #expect(response.problem.hasSuffix("that it was sent"))
     }
 
     @Test func `a former owner takes a merge only from a sender that knows its role`() throws {

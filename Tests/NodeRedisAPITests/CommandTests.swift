@@ -90,10 +90,10 @@ import Testing
         #expect(node.listRequests == [expected])
     }
 
-    @Test func `a cursor of more than 53 bits is a token`() throws {
+    @Test func `a cursor of more than 53 bits counts as the last one`() throws {
         let connection = try TestConnection(to: node)
         connection.send("SCAN 9007199254740991", "SCAN 9007199254740993", "SCAN -1", "SCAN \"\"")
-        #expect(node.listRequests.map(\.cursor) == [.max << 11, 9_007_199_254_740_993, .max, 0])
+        #expect(node.listRequests.map(\.cursor) == [.max << 11, .max << 11, .max << 11, 0])
     }
 
     @Test func `a page that ends between two cursors is continued, but not for ever`() throws {

@@ -46,7 +46,8 @@ package struct BackupRequest: Equatable, Sendable {
     package var readsRegisters = false
     /// The same for the objects of groups, which an earlier release would restore as keys.
     package var knowsGroups: Bool = false
-    /// Whether the sender of a merge has found the owners with the tables balanced, which an earlier release cannot.
+    /// Whether the sender of a merge has found the owners with the tables balanced. Without it, a member of release 0.8
+    /// does not make the sender get the ring again.
     var balancesTables: Bool = false
     /// If a read asks for an `ExtractPiece` in place of a chunk, the offset of that in the extract.
     var extractOffset: Int?

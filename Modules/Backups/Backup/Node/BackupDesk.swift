@@ -56,7 +56,6 @@ package struct BackupDesk: Sendable {
         fileprivate let entries: [TransferEntry]
         fileprivate let target: Target
         fileprivate let tokenSpace: TokenSpace
-        fileprivate var balancesTables: Bool = false
     }
 
     /// The entries of a merge that are within the limits.
@@ -66,7 +65,6 @@ package struct BackupDesk: Sendable {
         fileprivate let entries: [TransferEntry]
         fileprivate let heldKeys: Set<ByteBuffer>
         fileprivate let response: BackupResponse
-        fileprivate let balancesTables: Bool
     }
 
     /// The response if the store cannot carry out ``Step/store(_:then:)``.
@@ -105,8 +103,7 @@ package struct BackupDesk: Sendable {
             return .readContexts(keys, in: tokenSpace)
         case .merge(let entries, let generation):
             let target: Write.Target = .objects(of: member, readUnder: generation, heldKeys: request.heldKeys)
-            return .screen(
-                Write(entries: entries, target: target, tokenSpace: tokenSpace, balancesTables: request.balancesTables))
+            return .screen(Write(entries: entries, target: target, tokenSpace: tokenSpace))
         case .quarantine(let entries):
             return .screen(Write(entries: entries, target: .quarantine, tokenSpace: tokenSpace))
         }
@@ -139,9 +136,7 @@ package struct BackupDesk: Sendable {
         case .objects(let member, let generation, let heldKeys):
             let (kept, response) = limits.screen(write.entries, for: .objects, of: reader, in: write.tokenSpace)
             return .admit(
-                Merge(
-                    member: member, generation: generation, entries: kept, heldKeys: heldKeys, response: response,
-                    balancesTables: write.balancesTables))
+                Merge(member: member, generation: generation, entries: kept, heldKeys: heldKeys, response: response))
         case .quarantine:
             let (kept, response) = limits.screen(write.entries, for: .quarantine, of: reader, in: write.tokenSpace)
             return .store(.reaping(.quarantine(kept)), then: response)
@@ -154,8 +149,6 @@ package struct BackupDesk: Sendable {
             merge.entries, heldKeys: merge.heldKeys, readUnder: merge.generation, at: merge.member, in: ring)
         switch admission {
         case .merge(let entries): return .store(.merge(entries), then: merge.response)
-        case .reject(.notOwner) where ring.balancesTables && !merge.balancesTables:
-            return .respond(.failed("the cluster balances its tables, so this needs toystore 0.7 or later"))
         case .reject(let response): return .respond(response)
         }
     }

@@ -21,9 +21,9 @@ struct Scan {
 
     /// `SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]`
     init(_ arguments: [ByteBuffer], of all: Listing) throws(CommandError) {
-        // A cursor of more than 53 bits is a whole token, as nodes of release 0.3 return it.
-        let cursor = try arguments[1].cursor()
-        listing = all.from(cursor.leadingZeroBitCount >= Self.cursorShift ? cursor << Self.cursorShift : cursor)
+        // Redis accepts any cursor of 64 bits. One of more than 53 counts as the last.
+        let cursor: UInt64 = min(try arguments[1].cursor(), UInt64.max >> Self.cursorShift)
+        listing = all.from(cursor << Self.cursorShift)
         (listing.request.limit, listing.request.cursorShift) = (Self.standardCount, Self.cursorShift)
         var rest = arguments.dropFirst(2)
         while let option = rest.popFirst() {
