@@ -71,14 +71,13 @@ import Testing
         #expect(run([length], on: &state) == .success([.integer(count)]))
     }
 
-    @Test func `channels travel as a command that release 0.4 answers with an error`() throws {
+    @Test func `channels travel as a command that no client can queue`() throws {
         let step = Program.Step.command(arguments("GET k"))
         let (program, mark) = (Program([step], publishingTo: arguments("a b")), arguments("get \"\" channels a b"))
         #expect(program.encoded() == Program([step, .command(mark)]).encoded())
         #expect(try Program(decoding: program.encoded()) == program)
         var key = TestKey()
-        let reply = key.run(mark)
-        #expect(reply.isError && Outbox.messages(in: reply).isEmpty)
+        #expect(key.run(mark).isError)
     }
 
     @Test func `a program has one encoding`() throws {

@@ -51,8 +51,7 @@ extension ToystoreClient: Service {
         return try await ask(question).decode(RoutingTable.init(decoding:))
     }
 
-    /// Asks a node for a newer routing table. Any response shows that the node runs, even the failure with which a
-    /// release without routing tables responds.
+    /// Asks a node for a newer routing table. Any response shows that the node runs, even a failure.
     private func probe(_ node: Destination) async {
         let (link, epoch) = state.withLock { state in
             (self.link(to: node, in: &state), state.router.knownEpoch(at: .now))

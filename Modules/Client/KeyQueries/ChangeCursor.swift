@@ -62,7 +62,7 @@ public struct ChangeCursor: Hashable, Sendable {
     package var sources: [Source] = []
     /// The oldest first.
     package var deliveries: [Delivery] = []
-    /// `nil` if a node of release 0.4 has returned the cursor.
+    /// `nil` in a cursor that a consumer has stored since release 0.4.
     package var scope: Scope?
 
     package init(clusterID: UInt64, generation: ReapGeneration, formerMembers: Int) {

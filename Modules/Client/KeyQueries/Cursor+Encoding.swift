@@ -29,7 +29,7 @@ extension ChangeCursor {
             buffer.writeMultipleIntegers(source.member, source.doubt.rawValue)
             source.position.encode(into: &buffer)
         }
-        // The scope has the form of a delivery without due reports, which nodes of release 0.4 accept and drop.
+        // The scope has the form of a delivery without due reports. Stored cursors have it so.
         let all: [Delivery] = deliveries + (scope.map { [Delivery($0)] } ?? [])
         buffer.write(list: all) { $0.writeMultipleIntegers($1.key, $1.hash, UInt8(clamping: $1.dueReports)) }
     }

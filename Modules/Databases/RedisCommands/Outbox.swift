@@ -33,9 +33,7 @@ package struct Outbox {
     package mutating func add(_ payload: ByteBuffer, to channel: ByteBuffer) throws(RequestFailure) {
         func refusal(_ reason: String) -> RequestFailure { .invalid("\(reason). The script had no effect") }
         guard let channels else {
-            throw refusal(
-                "a script can publish only if its source or an argument has the word 'publish', and if the node that "
-                    + "the client is connected to has been upgraded")
+            throw refusal("a script can publish only if its source or an argument has the word 'publish'")
         }
         guard channels.contains(where: { channel.begins(with: $0) }) else {
             throw .denied("the token may not publish to '\(channel.excerpt)'. The script had no effect")
@@ -57,7 +55,7 @@ package struct Outbox {
     /// The last element of the program's output.
     var reply: Reply { .array(messages.flatMap { [.integer($0.step), .bulk($0.channel), .bulk($0.payload)] }) }
 
-    /// Returns the messages in the last element of an output. That of release 0.4 is an error, and has none.
+    /// Returns the messages in the last element of an output.
     package static func messages(in reply: Reply) -> [Message] {
         guard case .array(let fields) = reply else { return [] }
         return stride(from: 2, to: fields.count, by: 3).compactMap { index in

@@ -127,8 +127,7 @@ package struct Program: Equatable, Sendable {
 //     step      1 byte: 0 a command, with a list of strings;
 //               1 a script, or 2 one that may only read, with its source, a list of keys and a list of arguments
 //
-// The channels follow the steps as the command `GET "" channels PREFIX…`, which no client can queue. Release 0.4
-// answers it with an error, and runs the other steps. So a script that never gets to its PUBLISH still works there.
+// The channels follow the steps as the command `GET "" channels PREFIX…`, which no client can queue.
 extension Program {
     private static let channelsMark = ["get", "", "channels"].map { ByteBuffer(string: $0) }
 

@@ -12,12 +12,10 @@ package struct KeyScope: Hashable, Sendable {
     private static let databasePrefixes: [ByteBuffer] = databases.dropFirst().map {
         ByteBuffer(bytes: [0xFF] + "db\($0)/".utf8)
     }
-    /// Follows the stored prefix of a scope that leaves out the other databases. A member of release 0.4 takes it for a
-    /// part of the prefix, and so allows only some of the scope's keys, and none beyond them.
+    /// Follows the stored prefix of a scope that leaves out the other databases.
     private static let markOfDatabaseZero: ByteBuffer = ByteBuffer(string: "\0only-database-0\0")
 
-    /// The prefixes that stand for the databases of the atomic Redis port. An earlier release takes one for the prefix
-    /// of keys that nobody has.
+    /// The prefixes that stand for the databases of the atomic Redis port. Stored tokens have them.
     private static let atomicPrefixes: [ByteBuffer] = databases.map {
         ByteBuffer(bytes: [0xFF] + "\0atomic-database-\($0)\0".utf8)
     }

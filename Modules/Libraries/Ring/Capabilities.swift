@@ -36,7 +36,7 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 }
 
 extension Capabilities {
-    /// Releases up to 0.3 split a version at dots and hyphens, so the metadata has neither.
+    /// What the build metadata begins with, also in stored records.
     private static let marker = "caps"
     /// The software version of this build on disks that are declared encrypted.
     package static let encryptedVersion: String = own.union(.encryptedDisks).announcement(by: Release.version)
@@ -93,7 +93,7 @@ extension Member {
     /// What the member can do.
     package var capabilities: Capabilities { Capabilities(announcedIn: softwareVersion) }
 
-    /// The member's release, as operators see it. A record of 0.4 has the version of 0.3, and the bits 11 to 14.
+    /// The member's release, as operators see it. A record that 0.4 has stored says 0.3, with the bits 11 to 14.
     package var release: String {
         let reported: String = String(softwareVersion.prefix { $0 != "+" })
         return reported == "0.3.0" && supports(Capabilities(rawValue: 0x7800)) ? "0.4.0" : reported

@@ -25,7 +25,8 @@ public struct Directive: Hashable, Sendable {
     public private(set) var epoch: UInt32
     /// The required departure.
     public private(set) var kind: Kind
-    /// The weight under the epoch of the departure. Release 0.1 has only this one. It counts until another is set.
+    /// The weight under the epoch of the departure. Release 0.1 has stored only this one. It counts until another is
+    /// set.
     private(set) var earlierWeight: UInt32?
     /// The replacement, with the epoch of the departure that named or withdrew it. Merging never raises that epoch. If
     /// the order followed the epoch of the departure, which the merge of a removal raises, merging would not be

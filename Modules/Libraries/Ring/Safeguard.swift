@@ -12,7 +12,7 @@ struct Safeguard: Hashable, Sendable {
     static let unconditional = Safeguard(members: 0, zones: 0)
 
     /// The holders of each partition that a removal has to leave, so that one of them has each acknowledged write.
-    /// Such a safeguard has this number as its `members`, and no zones. Release 0.7 keeps one holder for it.
+    /// Such a safeguard has this number as its `members`, and no zones.
     var holders: Int? { members > 0 && zones == 0 ? Int(members) : nil }
 
     /// The position in the order of safeguards. Less than 2^10.

@@ -62,7 +62,7 @@ package enum ClosedKeys {
 
 /// How much of a full store's reserve a head or a page may use. It reaches each replica as the value's media type.
 package enum ReservePart: String, Sendable {
-    /// All but a last part, which stays for removals. Release 0.5 takes such a value for an ordinary one.
+    /// All but a last part, which stays for removals.
     case work = "w"
     /// As much as a delete.
     case removal = "r"

@@ -103,7 +103,7 @@ final class ModelHost {
         // Catching up is not part of the model, so a node votes from its start.
         control.trustDiskAfter = .zero
         var configuration = NodeConfiguration(control: control)
-        // Time does not pass in the model.
+        // A lease would make the time a part of each state, and its question would use up two deliveries.
         configuration.shard.leaseDuration = 0
         let engine = try LogEngine(fileSystem, directory: Self.directory + "/store", configuration: log)
         node = try SingleThreadedNode(

@@ -139,7 +139,7 @@ import Testing
         #expect(site.cluster.ring.role == .standby)
     }
 
-    @Test func `a command of release 0.6 reads and swaps a record of the second format`() throws {
+    @Test func `a command that keeps to the first format reads and swaps a record of the second format`() throws {
         try site.followOnce()
         let old = try #require(try site.cluster.ask(.readEarlierRecord).asRecord.get())
         #expect(try old == old.inFirstFormat && old != site.record())

@@ -73,7 +73,7 @@ package struct ArchiveStatus: ArchiveRecord {
     package internal(set) var gapCount: Int = 0
     /// About how much of the window the points cover that lack files.
     package var lostTime: UInt64 = 0
-    /// The time between two points. Release 0.6 does not tell it.
+    /// The time between two points. A row that release 0.6 has stored has the default.
     package var interval: UInt64 = 10_000
     /// The sites whose local writes the newest point may lack.
     package internal(set) var lackedSites: [String] = []

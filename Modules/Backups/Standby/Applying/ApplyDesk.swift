@@ -63,7 +63,7 @@ package struct ApplyDesk {
         }
     }
 
-    /// A command that sends only format 1 may be of release 0.6. It has not seen the details of the stored record.
+    /// A sender of only format 1 may have used `readEarlierRecord`, and so not seen the details of the stored record.
     private func swap(_ old: StandbyRecord?, for new: StandbyRecord, then next: @escaping Completion) {
         perform(.standby(.swapRecord(old: old?.packed, new: new.packed))) { answer in
             guard old == old?.inFirstFormat, new == new.inFirstFormat else { return next(answer) }

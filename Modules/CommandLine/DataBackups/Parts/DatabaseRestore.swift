@@ -11,7 +11,7 @@ struct DatabaseRestore: RestoreTarget {
 
     func survey() async throws -> OverwriteRule.Place {
         let found: CopyAnswer = try await database.survey()
-        // Release 0.5 does not keep the source.
+        // A database that release 0.5 has installed has not stored its source.
         let copy: OverwriteRule.Place.History = found.source ?? file.id == file.id ? .thisCopy : .anotherCopy
         return OverwriteRule.Place(
             found.keyCount == 0 ? .nothing : .data, history: found.installed == 0 ? .nothing : copy)

@@ -9,7 +9,7 @@ package struct CopyRequest: Equatable, Sendable {
     /// What a request does. The first byte of a ``DatabaseStep`` is lower than these.
     package enum Action: UInt8, Sendable {
         /// Counts the keys, and names the draft that was last installed. Returns the byte 1 if the database follows a
-        /// Redis, or else 0, and then its size in 8 bytes. Release 0.5 returns neither, and cannot survey a pin.
+        /// Redis, or else 0, and then its size in 8 bytes.
         case survey = 128
         /// Makes a pin, and surveys it. Like `draft`, it fails unless `number` further ones fit; the node sets that.
         case pin
@@ -107,7 +107,7 @@ package struct CopyAnswer: Equatable, Sendable {
         case interrupted
         case invalid
         case failed
-        /// The request needs data that no owner has. Earlier releases send and read `failed`.
+        /// The request needs data that no owner has.
         case lost
     }
 
@@ -115,7 +115,8 @@ package struct CopyAnswer: Equatable, Sendable {
     package var keyCount: Int = 0
     /// The ID of the draft from which the database has last been restored or imported; 0 for none.
     package var installed: UInt64 = 0
-    /// The `number` of the request that has installed that draft. Only a survey has it, and release 0.5 does not.
+    /// The `number` of the request that has installed that draft. Only a survey has it, and only if
+    /// the database has stored it, which release 0.5 did not.
     package var source: UInt64?
     /// Where a read goes on; empty at its end.
     package var next: ByteBuffer = ByteBuffer()

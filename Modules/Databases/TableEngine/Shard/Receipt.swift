@@ -26,7 +26,7 @@ enum ActionResult: Packable {
 
 /// The results of a named request, for its repetitions. It is the last part of any row or answer that has it.
 struct Receipt {
-    /// What release 0.5 neither writes nor reads.
+    /// What a receipt lacks if release 0.5 has stored it, or if its name has no scope.
     struct Details {
         /// That of its ``RequestName/Scope``.
         let space: UInt64

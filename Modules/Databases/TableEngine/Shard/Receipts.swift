@@ -22,7 +22,7 @@ struct Receipts {
         if name.content != nil, let row = try find(name.digest) { return try answer(from: row, to: name) }
         guard let invocation = name.invocation, var row = try find(invocation) else { return nil }
         guard let scope = name.scope else { return try answer(from: row, to: name) }
-        // A receipt of release 0.5 may be that of a retry.
+        // A stored receipt without details may be that of a retry.
         var details =
             row.receipt.details
             ?? Receipt.Details(space: scope.space, wasApplied: row.receipt.wasApplied, awaitsFirstTry: true)

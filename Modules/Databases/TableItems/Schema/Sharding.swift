@@ -2,7 +2,7 @@ import StateMachines
 
 /// The division of the 32-bit hashes of partition keys into equal ranges, the shards.
 package struct Sharding: Equatable, Sendable {
-    /// That of all data which does not name another one. Release 0.5 knows only this.
+    /// That of all data which does not name another one. All data that release 0.5 has stored has it.
     package static let standard: Sharding = Sharding(count: 64)
     package static let widest: Sharding = Sharding(count: 256)
 

@@ -76,7 +76,7 @@ final class ToystoreHTTPWriter: Sendable {
 
     /// Whether HTTP can express a write, and the response says what the checkers need.
     static func supports(_ put: PutRequest) -> Bool {
-        // A condition would make the write an atomic operation, and earlier releases refuse `atomic=false`.
+        // A condition would make the write an atomic operation, and release 0.8 refuses `atomic=false`.
         guard !put.returnsObject, put.precondition == .none else { return false }
         return switch put.expiry {
         case .never: true

@@ -9,7 +9,7 @@ package struct ArchiverCandidate: ArchiveRecord {
     let turn: UInt64
     /// Its setting `--archive`.
     let place: String
-    /// Its other settings; `nil` if it runs release 0.6.
+    /// Its other settings; `nil` in a row that release 0.6 has stored.
     package var times: Times?
 
     /// `--archive-every` and `--archive-keep`, in milliseconds.

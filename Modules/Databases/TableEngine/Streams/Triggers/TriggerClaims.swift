@@ -15,7 +15,7 @@ package struct TriggerCaller: Equatable, Sendable {
     }
 }
 
-/// The row beside a checkpoint. Release 0.6 does not write it.
+/// The row beside a checkpoint. A checkpoint that release 0.6 has stored has none.
 private struct TriggerClaim {
     /// The name of the token that has created the checkpoint. If it is empty, the next caller takes its place.
     var creator: String = ""

@@ -73,8 +73,8 @@ struct ForwardWork {
     /// not replied to anything since the last check, it has *missed* this one. Each check also asks it for its time, so
     /// that the next one has a reply to look for.
     struct Delivery {
-        /// The instant from which on the coordinator cannot apply the write. `nil` if it has no lease: nodes of earlier
-        /// releases do not understand leases. Such a coordinator is not checked, but waited for until the deadline.
+        /// The instant from which on the coordinator cannot apply the write. `nil` if the configuration has no
+        /// leases. The coordinator is then not checked, but waited for until the deadline.
         let leaseEnd: Instant?
         /// How often this coordinator has rejected the write because its lease had ended.
         let lateCount: Int
