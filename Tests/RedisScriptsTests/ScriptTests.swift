@@ -80,7 +80,7 @@ import Testing
     }
 
     @Test func `a script does not publish for a node that would drop its messages`() {
-        #expect(key.refusal(of: "redis.pcall('publish', 'a', 1)")?.contains("has been upgraded") == true)
+        #expect(key.refusal(of: "redis.pcall('publish', 'a', 1)")?.contains("can publish only if") == true)
     }
 
     @Test func `a read-only call reads, but neither writes nor runs a script that declares writes`() throws {
