@@ -625,8 +625,8 @@ let package = Package(
         executable(
             "toystore-bench", in: "Executables/toystore-bench",
             [
-                "ClusterClient", "ClusterLoadGenerator", "ClusterMessages", "Coordinator", "Hashing", "NodeRuntime",
-                "ProcessOutput", "Ring", "StateMachines", "Storage", argumentParser, logging, nioCore,
+                "ClusterClient", "ClusterLoadGenerator", "ClusterMessages", "Coordinator", "Hashing", "NodeControl",
+                "NodeRuntime", "ProcessOutput", "Ring", "StateMachines", "Storage", argumentParser, logging, nioCore,
             ]),
         tests(
             "toystore-bench",

@@ -1,6 +1,8 @@
+import ClusterMessages
 import Foundation
 import Logging
 import NIOCore
+import NodeControl
 import NodeRuntime
 import StateMachines
 import Storage
@@ -12,7 +14,7 @@ struct OwnCluster: Sendable {
     let description: String
     private let folder: URL
 
-    /// Starts the nodes one after another, and returns when all are ready.
+    /// Starts the nodes one after another, and returns when each knows that all are ready.
     static func start(_ options: NodeOptions, valueByteCount: Int, logger: Logger) async throws -> OwnCluster {
         let place = options.dataDir.map { URL(fileURLWithPath: $0) } ?? FileManager.default.temporaryDirectory
         let folder = place.appendingPathComponent("toystore-bench-\(UUID().uuidString)")
@@ -36,6 +38,10 @@ struct OwnCluster: Sendable {
                 nodes.append(node)
                 await node.whenServing()
             }
+            // A load gets its routes only once, from any node.
+            for node in nodes {
+                while await readyCount(knownTo: node) < nodes.count { try await Task.sleep(for: .milliseconds(10)) }
+            }
         } catch {
             await OwnCluster(nodes: nodes, description: "", folder: folder).stop()
             throw error
@@ -47,6 +53,14 @@ struct OwnCluster: Sendable {
             "\(nodes.count) in this process, event loops per node: \(loops), engine \(storage)"
             + (options.noHedging ? ", no hedging" : "")
         return OwnCluster(nodes: nodes, description: description, folder: folder)
+    }
+
+    /// Returns the number of members of which a node knows that they have all their partitions.
+    private static func readyCount(knownTo node: NodeServer) async -> Int {
+        let status: ClusterStatus = await withCheckedContinuation { answer in
+            node.service.knownStatus { answer.resume(returning: $0) }
+        }
+        return status.members.count { $0.state == "up" && $0.missing == 0 }
     }
 
     /// The addresses of the nodes.

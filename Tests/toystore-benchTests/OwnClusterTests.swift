@@ -17,9 +17,10 @@ struct OwnClusterTests {
         try FileManager.default.createDirectory(at: place, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: place) }
         let histogram = place.appendingPathComponent("latency.hgrm")
+        // With routes, no write is forwarded. A forwarded one can end as unknown if a thread stands still for 100 ms.
         let command = try LoadCommand.parse([
             "--duration", "3s", "--warmup", "100ms", "--keys", "300", "--durability", "none", "--data-dir", place.path,
-            "--connections", "6", "--in-flight", "4", "--histogram", histogram.path,
+            "--connections", "6", "--in-flight", "4", "--histogram", histogram.path, "--route",
         ])
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
         let cluster = try await OwnCluster.start(command.nodes, valueByteCount: 100, logger: logger)
