@@ -44,7 +44,7 @@ let raw = #"import Storage \" // "# ; import Storage
 @_spi(Testing) @preconcurrency private import Storage
 import struct
     Storage.Record
-@testable import NodeCore; import Glibc
+@testable import NodeControl; import Glibc
 @_implementationOnly
 import Foundation
 #if canImport(Glibc)
@@ -55,7 +55,7 @@ SWIFT
 expect Modules/Group/Coordinator/Imports.swift:11 "Coordinator (layer 2) must not import Storage"
 expect Modules/Group/Coordinator/Imports.swift:12 "must not import Storage (layer 3). Move the code down"
 expect Modules/Group/Coordinator/Imports.swift:14 "must not import Storage"
-expect Modules/Group/Coordinator/Imports.swift:15 "must not import NodeCore"
+expect Modules/Group/Coordinator/Imports.swift:15 "must not import NodeControl"
 expect Modules/Group/Coordinator/Imports.swift:15 "must not import Glibc"
 expect Modules/Group/Coordinator/Imports.swift:17 "must not import Foundation. Leave it to the driver"
 expect Modules/Group/Coordinator/Imports.swift:19 "must not import Glibc"
@@ -113,7 +113,7 @@ expect Modules/Group/Ring/Pure.swift:31 "what makes it safe"
 # The upper layers may do more, but not everything.
 plant Modules/Group/NodeRuntime/Shell.swift <<'SWIFT'
 import Dispatch
-import NodeCore
+import NodeControl
 import ToystoreSessions
 func run() async { Task { print(Date(), Int.random(in: 0..<3)) } }
 let value = try! parse()

@@ -33,7 +33,7 @@ outside='^((RPC|ClusterClient|NodeHTTPAPI|NodeRuntime|ClusterLoadGenerator|Toyst
 outside+='|HTTPPosting|GossipNetwork|AsyncCoordinator|NodeGate|ArchivePlaces|ConnectionAdmission|PosixDisk|ProcessOutput'
 outside+='|toystore[A-Za-z_]*)Tests\.|RedisScriptsTests\.ScriptMemoryTests|TeardownTests\.(?!Run(?!Conductor)))'
 # The pure layers and the simulators have no real deadlines, so their tests can wait for a processor for any time.
-pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')ClusterSimulator|ModelChecker)Tests\."
+pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')WireFormat|ClusterSimulator|ModelChecker)Tests\."
 
 # These run one stage of the tests of a build. Each test is in exactly one.
 tests_of_pure_modules() { unit_tests "$1" --parallel --filter "$pure"; }
