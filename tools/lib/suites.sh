@@ -66,6 +66,8 @@ soak() {
 
 # Whole clusters in simulated time. A debug build would take about twenty times as long.
 simulation() {
+    # If `begin_simulator` is not done, SwiftPM waits for it.
+    build_programs planted toystore-sim || return
     soak "$simulator" --runs 75 || return
     soak "$simulator" --runs 10 --races true --faults none || return
     soak "$simulator" --runs 10 --listing true || return
@@ -95,12 +97,14 @@ build_with_tls() {
 # Builds the optimized simulator with the time that other stages leave.
 begin_simulator() { begin simulator when_idle build_programs planted toystore-sim; }
 
-# What .ci/run adds to tools/test, apart from the planted bugs. It follows `begin_simulator`.
+# ci_stages OPTION…: what .ci/run adds to tools/test, apart from the planted bugs. It follows `begin_simulator`. The
+# options are for the unit tests. The scripts mostly wait, so all that only computes ends after them.
 ci_stages() {
     essential_stage "build with TLS" "$build_advice" build_with_tls
-    unit_stages tls
-    essential_stage "build of the simulator" "$build_advice" finish simulator
+    begin_unit_stages tls "$@"
     begin simulation when_idle simulation
     stage "scripts of CI" "$script_advice" in_lanes 2 tls ci
+    essential_stage "build of the simulator" "$build_advice" finish simulator
+    finish_unit_stages tls
     stage "simulation" "$seed_advice" finish simulation
 }

@@ -11,6 +11,25 @@ product_targets() { all_targets | grep -vxF -f <(verification_targets); }
 # The tests that differ with the trait TLS.
 tls_targets() { grep -rlE '#if !?TLS' Tests/*Tests | cut -d / -f 2 | sort -u; }
 
+# files_with_tls TARGET: prints its files that have a condition on that trait, or that use what such a file declares.
+files_with_tls() {
+    local files='' more declared='^(?![ /]|.*private ).*?\b(struct|class|enum|actor|extension|typealias|func|let|var) \K\w+'
+    more=$(grep -rlE '#if !?TLS' "Tests/$1")
+    until [[ $more == "$files" ]]; do
+        files=$more
+        more=$({ echo "$files" && xargs grep -ohP "$declared" <<<"$files" | grep -rlwF -f - "Tests/$1"; } | sort -u)
+    done
+    echo "$files"
+}
+
+# Prints a pattern for the tests in all other files of `tls_targets`. The ID of a test ends with its file and line.
+tests_without_tls() {
+    local target
+    for target in $(tls_targets); do
+        echo "^${target//-/_}\.(?!.*/($(files_with_tls "$target" | sed 's#.*/##; s/[.+]/\\&/g' | paste -sd '|')):).*\.swift:"
+    done | paste -sd '|'
+}
+
 # build_tests BUILD: compiles the test targets that the standard input names, and links only these.
 build_tests() {
     # Without the check, a target that imports a module without declaring it may still build by chance.
@@ -35,16 +54,18 @@ outside+='|toystore[A-Za-z_]*)Tests\.|RedisScriptsTests\.ScriptMemoryTests|Teard
 # The pure layers and the simulators have no real deadlines, so their tests can wait for a processor for any time.
 pure="^($(sed -n 's/^layer [0-4]: //p' tools/imports.txt | tr ' \n' '|')WireFormat|ClusterSimulator|ModelChecker)Tests\."
 
-# These run one stage of the tests of a build. Each test is in exactly one.
-tests_of_pure_modules() { unit_tests "$1" --parallel --filter "$pure"; }
-tests_without_sockets() { unit_tests "$1" --parallel --skip "$pure|$outside"; }
-tests_with_sockets() { unit_tests "$1" --no-parallel --filter "$outside"; }
+# These run one stage of the tests of a build, with further options. Each test is in exactly one.
+tests_of_pure_modules() { unit_tests "$@" --parallel --filter "$pure"; }
+tests_without_sockets() { unit_tests "$@" --parallel --skip "$pure|$outside"; }
+tests_with_sockets() { unit_tests "$@" --no-parallel --filter "$outside"; }
 
-# unit_stages BUILD: runs all tests that were linked. Those of the pure modules use the time in which the others wait.
-unit_stages() {
+# begin_unit_stages BUILD OPTION…: runs the tests that were linked. Those of the pure modules use the time in which the
+# others wait, and go on until `finish_unit_stages BUILD`.
+begin_unit_stages() {
     local name="$1 tests"
-    begin pure when_idle once "$name of pure modules" tests_of_pure_modules "$1"
-    stage "$name without sockets" "$test_advice" once "$name without sockets" tests_without_sockets "$1"
-    stage "$name with sockets" "$test_advice" once "$name with sockets" tests_with_sockets "$1"
-    stage "$name of pure modules" "$test_advice" finish pure
+    begin pure when_idle once "$name of pure modules" tests_of_pure_modules "$@"
+    stage "$name without sockets" "$test_advice" once "$name without sockets" tests_without_sockets "$@"
+    stage "$name with sockets" "$test_advice" once "$name with sockets" tests_with_sockets "$@"
 }
+finish_unit_stages() { stage "$1 tests of pure modules" "$test_advice" finish pure; }
+unit_stages() { begin_unit_stages "$1" && finish_unit_stages "$1"; }
