@@ -39,8 +39,11 @@ run_scripts() {
         checksum=$(script_checksum "$script") once "PROGRAMS=\$PWD/${built[$1]} bash $script" \
             env "PROGRAMS=$PWD/${built[$1]}" bash "$script" </dev/null || return
         echo "   $((SECONDS - begun)) s"
+        echo "${script##*/} $((SECONDS - begun)) s" >>"$logs/times"
     done
 }
+
+slowest_scripts() { echo "== the slowest scripts: $(sort -rnk 2 "$logs/times" | head -n 12 | paste -sd , | sed 's/,/, /g')"; }
 
 # in_lane NUMBER BUILD SCRIPT…: runs those that no other lane has begun, with ports of its own.
 in_lane() {
