@@ -43,7 +43,9 @@ run_scripts() {
     done
 }
 
-slowest_scripts() { echo "== the slowest scripts: $(sort -rnk 2 "$logs/times" | head -n 12 | paste -sd , | sed 's/,/, /g')"; }
+slowest_scripts() {
+    echo "== the slowest scripts: $(sort -rnk 2 "$logs/times" | head -n 12 | paste -sd , | sed 's/,/, /g')"
+}
 
 # in_lane NUMBER BUILD SCRIPT…: runs those that no other lane has begun, with ports of its own.
 in_lane() {

@@ -13,7 +13,8 @@ tls_targets() { grep -rlE '#if !?TLS' Tests/*Tests | cut -d / -f 2 | sort -u; }
 
 # files_with_tls TARGET: prints its files that have a condition on that trait, or that use what such a file declares.
 files_with_tls() {
-    local files='' more declared='^(?![ /]|.*private ).*?\b(struct|class|enum|actor|extension|typealias|func|let|var) \K\w+'
+    local files='' more
+    local declared='^(?![ /]|.*private ).*?\b(struct|class|enum|actor|extension|typealias|func|let|var) \K\w+'
     more=$(grep -rlE '#if !?TLS' "Tests/$1")
     until [[ $more == "$files" ]]; do
         files=$more
@@ -24,9 +25,10 @@ files_with_tls() {
 
 # Prints a pattern for the tests in all other files of `tls_targets`. The ID of a test ends with its file and line.
 tests_without_tls() {
-    local target
+    local target names
     for target in $(tls_targets); do
-        echo "^${target//-/_}\.(?!.*/($(files_with_tls "$target" | sed 's#.*/##; s/[.+]/\\&/g' | paste -sd '|')):).*\.swift:"
+        names=$(files_with_tls "$target" | sed 's#.*/##; s/[.+]/\\&/g' | paste -sd '|')
+        echo "^${target//-/_}\.(?!.*/($names):).*\.swift:"
     done | paste -sd '|'
 }
 
