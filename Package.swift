@@ -22,6 +22,9 @@ let unoptimized: Set<String> = [
     "NodeSettings", "toystore-node", "toystore-sim", "toystore-teardown",
 ]
 
+/// Their tests run in the optimized build of the simulator.
+let testable: Set<String> = ["ClusterSimulator", "Histories", "ModelChecker"]
+
 /// An optimized program contains Swift's libraries. It then runs without Swift, and a request takes a tenth less CPU.
 let staticLinking: LinkerSetting = .unsafeFlags(
     ["-static-stdlib"]
@@ -31,6 +34,7 @@ let staticLinking: LinkerSetting = .unsafeFlags(
 
 func settings(of name: String) -> [SwiftSetting] {
     settings + (unoptimized.contains(name) ? [.unsafeFlags(["-Onone"])] : [])
+        + (testable.contains(name) ? [.unsafeFlags(["-enable-testing"], .when(traits: ["PlantedBugs"]))] : [])
 }
 
 func module(_ name: String, in folder: String, _ dependencies: [Target.Dependency] = [], excluding files: [String] = [])
@@ -140,6 +144,7 @@ let package = Package(
     targets: [
         // Layer 0
         module("PlantedBugs", in: "Support"),
+        tests("PlantedBugs", ["Causality", "ClusterSimulator", "Histories", "Storage"]),
         module("StateMachines", in: "Libraries", [nioCore]),
         tests("StateMachines"),
         module("Hashing", in: "Libraries", ["StateMachines"]),

@@ -137,7 +137,7 @@ class HTTP(Protocol):
 
 
 class RPC(Protocol):
-    """Puts and gets with the default options, as the page of WireFormat describes them."""
+    """Puts and gets with the default options, as WireFormat.md describes them."""
 
     HELLO, PING, PONG, REQUEST = 1, 3, 4, 16
     ABSENT, FAILED, BUSY = 2, 5, 3

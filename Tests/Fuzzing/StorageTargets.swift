@@ -1,5 +1,6 @@
 import Causality
 import Hashing
+import NodeControl
 import ReplicaSync
 import Ring
 import StateMachines

@@ -10,7 +10,7 @@ extension StoredTrace {
     private static var folder: URL {
         URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(path: "Traces")
     }
-    private static var command: String { "WRITE_TRACES=1 swift test --filter NodeCoreTests.TraceTests" }
+    private static var command: String { "WRITE_TRACES=1 swift test --filter SimulatedNodeTests.TraceTests" }
 
     /// The lines in two columns. Their width is the same in all files, so that a new line does not change the others.
     private var table: String {

@@ -14,7 +14,7 @@ import VirtualDisk
 /// The canonical stories of the store, as text files in `Traces`. They document how the parts work together, and a
 /// change of the protocol shows up as a difference in them.
 ///
-/// `WRITE_TRACES=1 swift test --filter NodeCoreTests.TraceTests` updates the files.
+/// `WRITE_TRACES=1 swift test --filter SimulatedNodeTests.TraceTests` updates the files.
 @Suite struct TraceTests {
     @Test func `a put`() throws {
         let trace = try KeyTrace(nodes: 4)

@@ -1,4 +1,5 @@
 import Coordinator
+import RPCFraming
 import Testing
 
 @testable import CommandSupport

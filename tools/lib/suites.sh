@@ -72,7 +72,8 @@ soak() {
 # Whole clusters in simulated time. A debug build would take about twenty times as long.
 simulation() {
     # If `begin_simulator` is not done, SwiftPM waits for it.
-    build_programs planted toystore-sim || return
+    build_programs planted toystore-sim && simulator_targets | build_tests planted || return
+    once "tests of the simulators" unit_tests planted --parallel || return
     soak "$simulator" --runs 75 || return
     soak "$simulator" --runs 10 --races true --faults none || return
     soak "$simulator" --runs 10 --listing true || return

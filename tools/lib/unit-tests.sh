@@ -5,9 +5,11 @@ test_advice="A random test prints the seed that failed; run one alone with: tool
 
 # These print names of test targets, one in each line.
 all_targets() { find Tests -maxdepth 1 -name '?*Tests' -printf '%f\n' | sort; }
-# The tests of what only verifies the product. .ci/run has them.
-verification_targets() { printf '%sTests\n' ClusterSimulator Histories ModelChecker Teardown{,Examples} toystore-teardown; }
-product_targets() { all_targets | grep -vxF -f <(verification_targets); }
+# The tests of what only verifies the product. .ci/run has them. Those of the simulators run in the optimized build,
+# where they take a twentieth of the time.
+simulator_targets() { printf '%sTests\n' ClusterSimulator ModelChecker; }
+verification_targets() { printf '%sTests\n' Histories PlantedBugs Teardown{,Examples} toystore-teardown; }
+product_targets() { all_targets | grep -vxF -f <(simulator_targets && verification_targets); }
 # The tests that differ with the trait TLS.
 tls_targets() { grep -rlE '#if !?TLS' Tests/*Tests | cut -d / -f 2 | sort -u; }
 
