@@ -93,7 +93,8 @@ import Testing
     @Test func `a cursor of more than 53 bits counts as the last one`() throws {
         let connection = try TestConnection(to: node)
         connection.send("SCAN 9007199254740991", "SCAN 9007199254740993", "SCAN -1", "SCAN \"\"")
-        #expect(node.listRequests.map(\.cursor) == [.max << 11, .max << 11, .max << 11, 0])
+        let last = UInt64.max << 11
+        #expect(node.listRequests.map(\.cursor) == [last, last, last, 0])
     }
 
     @Test func `a page that ends between two cursors is continued, but not for ever`() throws {

@@ -77,7 +77,8 @@ import Testing
         #expect(program.encoded() == Program([step, .command(mark)]).encoded())
         #expect(try Program(decoding: program.encoded()) == program)
         var key = TestKey()
-        #expect(key.run(mark).isError)
+        let reply = key.run(mark)
+        #expect(reply.isError)
     }
 
     @Test func `a program has one encoding`() throws {

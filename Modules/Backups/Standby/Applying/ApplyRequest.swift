@@ -80,7 +80,7 @@ package enum ApplyRequest: Equatable, Sendable {
     case becomeStandby
     /// Answered by `record`.
     case readRecord
-    /// Reads it in format 1 if that can express it. A command of release 0.8 asks so while the ring has a record of 0.6.
+    /// Reads it in format 1 if that can express it. Release 0.8 asks so while the ring has a record of 0.6.
     case readEarlierRecord
     /// Answered by `record`, which is the new one if the swap has succeeded.
     case swapRecord(old: StandbyRecord?, new: StandbyRecord)

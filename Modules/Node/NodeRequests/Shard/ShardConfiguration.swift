@@ -20,8 +20,8 @@ package struct ShardConfiguration: Sendable {
     /// - If the local copy of a key is damaged, a write waits at most twice as long for those of other replicas.
     package var fallbackDelay: Int64 = 300_000_000
     /// The time within which another node can apply a write that this node has forwarded to it, in nanoseconds. If it
-    /// stops, the client learns after about this time that the outcome is unknown. With 0, there is no such limit, and no
-    /// question for the time. Only the model checker sets that, because its states have no clocks.
+    /// stops, the client learns after about this time that the outcome is unknown. With 0, there is no such limit, and
+    /// no question for the time. Only the model checker sets that, because its states have no clocks.
     package var leaseDuration: Int64 = 600_000_000
     /// The time after a response of a coordinator in which further writes are sent to it at once, in nanoseconds.
     /// Later, it is first asked for its time. If it stops, only writes of this period have an unknown outcome.
