@@ -649,7 +649,11 @@ let package = Package(
         // The examples of the documentation, which can only use what other packages can
         .testTarget(
             name: "ExamplesTests",
-            dependencies: ["Toystore"], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
+            dependencies: [
+                "Causality", "ClusterClient", "Coordinator", "Gossip", "Hashing", "PosixDisk", "RPC", "Ring",
+                "StateMachines", "Storage", "Toystore", "ToystoreSessions", "VirtualDisk", logging, nioCore, nioPosix,
+                serviceLifecycle, unixSignals,
+            ], path: "Tests/ExamplesTests", packageAccess: false, swiftSettings: settings),
         .testTarget(
             name: "TeardownExamplesTests",
             dependencies: [

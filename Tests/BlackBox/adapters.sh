@@ -17,22 +17,28 @@ with_copy swift test "${options[@]}" --package-path "$root/Modules/Adapters" --s
     >"$folder/log" 2>&1 || fail "a test of the adapters has failed" "$folder/log"
 tail -n 1 "$folder/log"
 
-# program NAME DEPENDENCIES CLIENT ADAPTERS: writes a package that takes the client and the adapters from the packages
-# with these names.
+# program NAME DEPENDENCIES CLIENT ADAPTERS: writes the package of the adapters' page with these dependencies. It takes
+# the client and the adapters from the packages with these names.
 program() {
     mkdir -p "$folder/$1/Sources/$1"
-    cat >"$folder/$1/Package.swift" <<SWIFT
+    sed -e "s#\"shop\"#\"$1\"#; s#\.package(.*#$2#" -e "/ClusterClient/s#\"toystore\"#\"$3\"#" \
+        -e "/\"Toystore/s#\"toystore\"#\"$4\"#" >"$folder/$1/Package.swift" <<'SWIFT'
 // swift-tools-version: 6.2
 import PackageDescription
 
 let package = Package(
-    name: "$1", dependencies: [$2],
+    name: "shop",
+    platforms: [.macOS(.v15)],
+    dependencies: [
+        .package(url: "https://…/toystore", branch: "main", traits: ["Hummingbird"])
+    ],
     targets: [
         .executableTarget(
-            name: "$1",
+            name: "shop",
             dependencies: [
-                .product(name: "ClusterClient", package: "$3"),
-                .product(name: "ToystoreHummingbird", package: "$4"), .product(name: "ToystoreSessions", package: "$4"),
+                .product(name: "ClusterClient", package: "toystore"),
+                .product(name: "ToystoreHummingbird", package: "toystore"),
+                .product(name: "ToystoreSessions", package: "toystore"),
             ])
     ])
 SWIFT

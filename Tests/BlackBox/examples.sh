@@ -1,6 +1,11 @@
 #!/usr/bin/env bash
 # runs: always
-# The examples in Markdown files are the code of tests, and their links and the Swift files that they name exist.
+# Each Swift example of the user docs is code that is compiled as in another package. The links of all Markdown files,
+# and the Swift files that they name, exist. The line before an example says where its code is:
+#
+#   <!-- example: NAME -->     in a test, between `// example: NAME` and `// end`
+#   <!-- file: PATH -->        it is that file
+#   <!-- manifest: PATH -->    it is a part of the manifest in that file, but for its layout and comments
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
@@ -10,39 +15,53 @@ files() {
 }
 mapfile -t documents < <(files '*.md')
 
-# shown MARK: prints the documented code after `<!-- MARK -->`.
-shown() {
-    awk -v mark="$1" '
-        $0 == "<!-- " mark " -->" { wanted = 1; next }
-        wanted && /^```/ { if (inside) exit; inside = 1; next }
-        inside { print }' "${documents[@]}"
+products=$(grep -oP 'library\("\K\w+' Package.swift)
+user_docs="^\./(README\.md|Modules/(Guides/|Adapters/README\.md|.*/(${products//$'\n'/|})\.docc/))"
+mapfile -t tests < <(find Tests/*ExamplesTests Modules/Adapters/Tests -name '*.swift')
+
+failed=0
+complain() {
+    echo "FAILED: $*" >&2
+    failed=1
 }
+
+# shown DOCUMENT LINE: prints the code of the block that begins in this line.
+shown() { awk -v first="$2" 'NR > first { if (/^```/) exit; print }' "$1"; }
 
 # tested NAME: prints the code of a test between `// example: NAME` and `// end`, without its indentation.
 tested() {
-    cat Tests/*ExamplesTests/*.swift Modules/Adapters/Tests/*/*.swift | awk -v name="$1" '
-        $1 == "//" && $2 == "example:" && $3 == name { inside = 1; next }
-        inside && /^ *\/\/ end$/ { exit }
-        inside { sub(/^        /, ""); print }'
+    awk -v name="$1" '
+        $1 == "//" && $2 == "example:" && $3 == name { column = index($0, "/"); next }
+        column && /^ *\/\/ end$/ { exit }
+        column { print substr($0, column) }' "${tests[@]}"
 }
 
-failed=0
-names=$(sed -n 's/^<!-- example: \(.*\) -->$/\1/p' "${documents[@]}")
-[[ -n $names ]] || { echo "FAILED: there are no examples" >&2; exit 1; }
-for name in $names; do
-    if [[ -z $(tested "$name") ]]; then
-        echo "FAILED: there is no test of the example $name" >&2
-        failed=1
-    elif ! diff <(shown "example: $name") <(tested "$name"); then
-        echo "FAILED: the example $name (<) differs from the tested code (>)" >&2
-        failed=1
-    fi
-done
-for file in $(sed -n 's/^<!-- file: \(.*\) -->$/\1/p' "${documents[@]}"); do
-    if ! diff <(shown "file: $file") "$file"; then
-        echo "FAILED: the example (<) differs from $file (>)" >&2
-        failed=1
-    fi
+# Leaves out the layout and the comments of a manifest.
+bare() { sed 's# // .*##' | tr -d ' ,\n'; }
+
+examples=$(awk '
+    previous ~ /^<!-- (example|file|manifest): / { split(previous, words); print FILENAME, FNR, words[2], words[3] }
+    previous !~ /^<!-- (example|file|manifest): / && /^[ >]*```+ *[Ss]wift/ { print FILENAME, FNR }
+    { previous = $0 }' "${documents[@]}")
+[[ -n $examples ]] || complain "there are no examples"
+while read -r document line kind name; do
+    case $kind in
+    example:) diff <(shown "$document" "$line") <(tested "$name") ;;
+    file:) diff <(shown "$document" "$line") "$name" ;;
+    manifest:) [[ $(bare <"$name") == *"$(shown "$document" "$line" | bare)"* ]] ;;
+    *) [[ ! $document =~ $user_docs ]] || complain "$document:$line: the example has no marker; see examples.sh" ;;
+    esac || complain "$document:$line: the example (<) differs from the code of $name (>)"
+done <<<"$examples"
+
+# The tests of the examples get what another package can: products, and their public declarations.
+for target in Tests/*ExamplesTests; do
+    entry=$(tr -d '\n' <Package.swift | grep -oP "name: \"${target##*/}\",\K.*?swiftSettings")
+    [[ $entry == *"packageAccess: false"* ]] || complain "$target has package access"
+    grep -rn @testable "$target" && complain "$target has testable imports"
+    for module in $({ grep -oP '"\K\w+(?=")' <<<"$entry" && grep -rhoP '\bimport (\w+ )?\K\w+' "$target"; } | sort -u); do
+        compgen -G "Modules/*/$module" >/dev/null && ! grep -qx "$module" <<<"$products" &&
+            complain "$target uses $module, which is not a product"
+    done
 done
 
 # anchors FILE: prints the fragments by which the headings of a document can be linked.
@@ -54,8 +73,7 @@ for document in "${documents[@]}"; do
     while IFS='#' read -r path fragment; do
         target=$(dirname "$document")/${path:-${document##*/}}
         if [[ ! -e $target ]] || { [[ -n $fragment ]] && ! grep -qix -e "$fragment" <(anchors "$target"); }; then
-            echo "FAILED: $document links to $path${fragment:+#$fragment}, which does not exist" >&2
-            failed=1
+            complain "$document links to $path${fragment:+#$fragment}, which does not exist"
         fi
     done < <(grep -oP '(\]\(|<img src=")\K[^):"]*(?=[)"])' "$document" | sort -u)
 done
@@ -64,8 +82,7 @@ done
 sources=$(files '*.swift' | sed 's/$/:/')
 while IFS=: read -r document name; do
     if [[ $name != Type+Aspect.swift ]] && ! grep -qF "/$name:" <<<"$sources"; then
-        echo "FAILED: $document names $name, which does not exist" >&2
-        failed=1
+        complain "$document names $name, which does not exist"
     fi
 done < <(grep -oP '`\K[\w+/-]+\.swift(?=`)' "${documents[@]}" | sort -u)
 ((failed)) || echo "the examples are tested, and the links and files exist"

@@ -22,17 +22,17 @@ PROGRAMS=$scratch/debug bash Tests/BlackBox/lib/replicated-map.sh "$folder/build
 # -- Conflicting names, and the trait ConfigReader --
 
 # A trait compiles our modules again, and so do aliases, so one package has both.
-own=(Server Client Node Hashing Gossip Ring Storage RPC Coordinator)
+own=(Server Client Node Hashing Gossip Ring Storage RPC Coordinator Backup)
 for name in "${own[@]}"; do
     mkdir -p "$folder/shop/Sources/$name"
     echo "public struct $name { public init() {} }" >"$folder/shop/Sources/$name/$name.swift"
 done
 mkdir -p "$folder/shop/Sources/"{shop,placement}
-cat >"$folder/shop/Package.swift" <<SWIFT
+sed "s#package: \"toystore\"#package: \"$package\"#" >"$folder/shop/Package.swift" <<SWIFT
 // swift-tools-version: 6.2
 import PackageDescription
 
-let own = ["Server", "Client", "Node", "Hashing", "Gossip", "Ring", "Storage", "RPC", "Coordinator"]
+let own = ["Server", "Client", "Node", "Hashing", "Gossip", "Ring", "Storage", "RPC", "Coordinator", "Backup"]
 let package = Package(
     name: "shop",
     dependencies: [
@@ -45,10 +45,11 @@ let package = Package(
             dependencies: own.map { .byName(name: \$0) } + [
                 .product(name: "Configuration", package: "swift-configuration"),
                 .product(
-                    name: "Toystore", package: "$package",
+                    name: "Toystore", package: "toystore",
                     moduleAliases: [
                         "Hashing": "ToystoreHashing", "Gossip": "ToystoreGossip", "Ring": "ToystoreRing",
                         "Storage": "ToystoreStorage", "RPC": "ToystoreRPC", "Coordinator": "ToystoreCoordinator",
+                        "Backup": "ToystoreBackup",
                     ]),
             ]),
         .executableTarget(
@@ -56,13 +57,14 @@ let package = Package(
             dependencies: [
                 "Ring",
                 .product(
-                    name: "Ring", package: "$package",
+                    name: "Ring", package: "toystore",
                     moduleAliases: ["Ring": "ToystoreRing", "Hashing": "ToystoreHashing"]),
             ]),
     ])
 SWIFT
 cp Tests/BlackBox/lib/ConfigReaderChecks.swift "$folder/shop/Sources/shop" || exit 1
 cat >"$folder/shop/Sources/shop/Shop.swift" <<'SWIFT'
+import Backup
 import Client
 import Coordinator
 import Gossip
@@ -76,7 +78,9 @@ import Toystore
 
 @main struct Shop {
     static func main() async throws {
-        let own: [Any] = [Client(), Coordinator(), Gossip(), Hashing(), Node(), RPC(), Ring(), Server(), Storage()]
+        let own: [Any] = [
+            Backup(), Client(), Coordinator(), Gossip(), Hashing(), Node(), RPC(), Ring(), Server(), Storage(),
+        ]
         let node = try await ToystoreNode.start(.inMemory())
         try await node.put("milk", for: "cart")
         print(own.count, try await node.get("cart").values.compactMap(\.text))
@@ -99,7 +103,7 @@ with_copy swift build --package-path shop --scratch-path "$scratch" >"$folder/lo
     fail "a package with targets named ${own[*]} does not build" "$folder/log"
 said=$(with_copy "$scratch/debug/shop" 2>"$folder/log") ||
     fail "the program against Toystore has failed" "$folder/log"
-[[ $said == '9 ["milk"]' ]] || fail "the program against Toystore says '$said'" "$folder/log"
+[[ $said == '10 ["milk"]' ]] || fail "the program against Toystore says '$said'" "$folder/log"
 said=$(with_copy "$scratch/debug/placement" 2>"$folder/log")
 [[ $said == 'Ring() 1024' ]] || fail "the program against the module Ring says '$said'" "$folder/log"
 

@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import Foundation
 import StateMachines
 import Teardown
 import Testing
@@ -63,6 +64,16 @@ struct TeardownExample {
             func close() async { await server.close() }
         }
         // end
+
+        // This is only compiled, because there is no such server.
+        @MainActor func main() async throws {
+            // example: seeds
+            let verdict = try await TeardownRun(of: MySystem(), RunOptions(seed: 1)).run { print($0) }
+            print(verdict.report)
+            exit(verdict.hasPassed ? 0 : 1)
+            // end
+        }
+
         let host = TestHost(index: 0, address: "10.0.0.1", port: 7400, directory: "/data")
         #expect(MySystem().command(for: host, among: [host]).arguments.last == "--peer=10.0.0.1:7400")
         let client = MySystem().client(of: host)
