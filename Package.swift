@@ -266,9 +266,11 @@ let package = Package(
             ], path: "Tests/StoreFixture", swiftSettings: settings),
         .target(name: "PortFixture", path: "Tests/PortFixture", swiftSettings: settings),
         module(
-            "Backup", in: "Backups",
+            "ClusterBackup", in: "Backups",
             ["Causality", "Hashing", "PlantedBugs", "ReplicaSync", "Ring", "StateMachines", "Storage"]),
-        tests("Backup", ["Causality", "Hashing", "ReplicaSync", "Ring", "StateMachines", "Storage", "VirtualDisk"]),
+        tests(
+            "ClusterBackup",
+            ["Causality", "Hashing", "ReplicaSync", "Ring", "StateMachines", "Storage", "VirtualDisk"]),
         module(
             "GroupSnapshots", in: "Backups",
             ["Causality", "PlantedBugs", "RowGroups", "StateMachines", "TableEngine", "TableItems"]),
@@ -282,14 +284,14 @@ let package = Package(
         module(
             "Standby", in: "Backups",
             [
-                "Backup", "Causality", "ClusterArchive", "ClusterMessages", "Coordinator", "DynamoProtocol",
+                "Causality", "ClusterArchive", "ClusterBackup", "ClusterMessages", "Coordinator", "DynamoProtocol",
                 "GroupSnapshots", "Hashing", "KeyQueries", "PlantedBugs", "ReplicaSync", "Ring", "RowGroups",
                 "StateMachines", "TableEngine", "TableItems",
             ]),
         tests(
             "ClusterArchive",
             [
-                "Backup", "Causality", "ClusterMessages", "Coordinator", "DynamoProtocol", "GroupKinds",
+                "Causality", "ClusterBackup", "ClusterMessages", "Coordinator", "DynamoProtocol", "GroupKinds",
                 "GroupSnapshots", "Hashing", "IdealComponents", "KeyQueries", "RedisCommands", "ReplicaSync", "Ring",
                 "RowGroups", "Standby", "StateMachines", "TableEngine", "TableItems",
             ]),
@@ -414,9 +416,8 @@ let package = Package(
             "NodeHTTPAPI",
             [
                 "AccessControl", "Causality", "ClusterMessages", "ClusterSecrets", "ConnectionAdmission", "Coordinator",
-                "HTTPServing", "KeyQueries", "NodeControl", "NodeGate", "NodeRequests", "RequestTracing", "Ring",
-                "StateMachines", "TraceExport", logging, nioCore, nioEmbedded, nioHTTP1, nioPosix, serviceLifecycle,
-                tracing,
+                "HTTPServing", "KeyQueries", "NodeControl", "NodeGate", "RequestTracing", "Ring", "StateMachines",
+                "TraceExport", logging, nioCore, nioEmbedded, nioHTTP1, nioPosix, serviceLifecycle, tracing,
             ]),
         module(
             "RedisCommands", in: "Databases",
@@ -443,8 +444,8 @@ let package = Package(
             "NodeRedisAPI", in: "Interfaces",
             [
                 "Causality", "ClusterMessages", "ConnectionAdmission", "Coordinator", "KeyQueries", "NodeControl",
-                "NodeGate", "NodeMetrics", "NodeRequests", "RedisCommands", "RedisScripts", "RequestTracing",
-                "RowGroups", "StateMachines", deque, nioCore, serviceLifecycle, tracing,
+                "NodeGate", "NodeMetrics", "RedisCommands", "RedisScripts", "RequestTracing", "RowGroups",
+                "StateMachines", deque, nioCore, serviceLifecycle, tracing,
             ]),
         tests(
             "NodeRedisAPI",
@@ -459,7 +460,7 @@ let package = Package(
         module(
             "NodeRuntime", in: "Node",
             [
-                "AccessControl", "ArchivePlaces", "Backup", "CSystemMemory", "Causality", "ClusterArchive",
+                "AccessControl", "ArchivePlaces", "CSystemMemory", "Causality", "ClusterArchive", "ClusterBackup",
                 "ClusterMessages", "ClusterSecrets", "ConnectionAdmission", "Consensus", "Coordinator",
                 "DynamoProtocol", "Gossip", "GossipNetwork", "GroupKinds", "GroupSnapshots", "Hashing", "KeyQueries",
                 "LoadControl", "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests", "NodeSecurity", "PosixDisk",
@@ -470,12 +471,12 @@ let package = Package(
         tests(
             "NodeRuntime",
             [
-                "ArchivePlaces", "Backup", "Causality", "ClusterArchive", "ClusterMessages", "ConnectionAdmission",
-                "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing", "IdealComponents", "KeyQueries",
-                "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests", "PortFixture", "PosixDisk", "RPC",
-                "RPCFraming", "RedisCommands", "ReplicaSync", "RequestTracing", "Ring", "RowGroups", "Standby",
-                "StateMachines", "Storage", "StoreFixture", "TableEngine", "TableItems", "VirtualDisk", inMemoryTracing,
-                logging, nioCore, nioEmbedded, nioPosix, tracing,
+                "ArchivePlaces", "Causality", "ClusterArchive", "ClusterBackup", "ClusterMessages",
+                "ConnectionAdmission", "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing",
+                "IdealComponents", "KeyQueries", "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests",
+                "PortFixture", "PosixDisk", "RPC", "RPCFraming", "RedisCommands", "ReplicaSync", "RequestTracing",
+                "Ring", "RowGroups", "Standby", "StateMachines", "Storage", "StoreFixture", "TableEngine", "TableItems",
+                "VirtualDisk", inMemoryTracing, logging, nioCore, nioEmbedded, nioPosix, tracing,
             ]),
         module(
             "NodeSettings", in: "Node",
@@ -498,17 +499,19 @@ let package = Package(
         tests(
             "Toystore",
             [
-                "Causality", "Coordinator", "Hashing", "NodeGate", "NodeRequests", "NodeRuntime", "RPC", "RPCFraming",
-                "StateMachines", inMemoryTracing, logging, metricsTestKit, nioCore, nioPosix, serviceLifecycle, tracing,
+                "Causality", "Coordinator", "Hashing", "NodeControl", "NodeGate", "NodeRequests", "NodeRuntime", "RPC",
+                "RPCFraming", "StateMachines", inMemoryTracing, logging, metricsTestKit, nioCore, nioPosix,
+                serviceLifecycle, tracing,
             ]),
         module(
             "ClusterSimulator", in: "Verification",
             [
-                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterMessages", "Consensus", "Coordinator",
-                "Gossip", "GroupKinds", "GroupSnapshots", "Hashing", "Histories", "IdealComponents", "KeyQueries",
-                "LoadControl", "NodeControl", "NodeRequests", "PlantedBugs", "ProcessOutput", "RPCFraming",
-                "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "SimulatedNode", "Standby", "StateMachines",
-                "Storage", "TableEngine", "TableItems", "TableTriggers", "VirtualDisk", "VirtualTime", deque,
+                "AccessControl", "Causality", "ClusterArchive", "ClusterBackup", "ClusterMessages", "Consensus",
+                "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing", "Histories", "IdealComponents",
+                "KeyQueries", "LoadControl", "NodeControl", "NodeRequests", "PlantedBugs", "ProcessOutput",
+                "RPCFraming", "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "SimulatedNode", "Standby",
+                "StateMachines", "Storage", "TableEngine", "TableItems", "TableTriggers", "VirtualDisk", "VirtualTime",
+                deque,
             ]),
         tests(
             "ClusterSimulator",
@@ -535,7 +538,7 @@ let package = Package(
         tests(
             "NodeDaemon",
             [
-                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "AccessControl", "Causality", "ClusterArchive", "ClusterBackup", "ClusterClient", "ClusterMessages",
                 "ClusterSecrets", "ConnectionAdmission", "Coordinator", "DynamoProtocol", "GroupSnapshots",
                 "KeyQueries", "LoadControl", "NodeControl", "NodeGate", "NodeHTTPAPI", "NodeRedisAPI", "NodeRuntime",
                 "NodeSettings", "RPC", "RPCFraming", "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "Standby",
@@ -567,21 +570,21 @@ let package = Package(
         module(
             "CommandSupport", in: "CommandLine",
             [
-                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "AccessControl", "Causality", "ClusterArchive", "ClusterBackup", "ClusterClient", "ClusterMessages",
                 "Coordinator", "DynamoProtocol", "GroupKinds", "GroupSnapshots", "JSONText", "KeyQueries",
-                "NodeControl", "NodeRequests", "ProcessOutput", "RPC", "RedisCommands", "ReplicaSync", "Ring",
-                "RowGroups", "Standby", "StateMachines", "TableEngine", "TableItems", argumentParser, nioLocks,
+                "NodeControl", "ProcessOutput", "RPC", "RedisCommands", "ReplicaSync", "Ring", "RowGroups", "Standby",
+                "StateMachines", "TableEngine", "TableItems", argumentParser, nioLocks,
             ]),
         module(
             "DataExports", in: "CommandLine",
             [
-                "Backup", "CSystemZlib", "Causality", "ClusterClient", "CommandSupport", "Coordinator", "Hashing",
-                "ProcessOutput", "RedisCommands", "Ring", "StateMachines",
+                "CSystemZlib", "Causality", "ClusterBackup", "ClusterClient", "CommandSupport", "Coordinator",
+                "Hashing", "ProcessOutput", "RedisCommands", "Ring", "StateMachines",
             ]),
         module(
             "DataBackups", in: "CommandLine",
             [
-                "AccessControl", "ArchivePlaces", "Backup", "Causality", "ClusterArchive", "ClusterClient",
+                "AccessControl", "ArchivePlaces", "Causality", "ClusterArchive", "ClusterBackup", "ClusterClient",
                 "ClusterMessages", "CommandSupport", "Coordinator", "DataExports", "DynamoProtocol", "GroupSnapshots",
                 "NodeControl", "NodeSecurity", "PosixDisk", "ProcessOutput", "RedisCommands", "ReplicaSync", "Ring",
                 "Standby", "StateMachines", "Storage", "TableEngine", "TableItems", argumentParser,
@@ -589,7 +592,7 @@ let package = Package(
         module(
             "RedisImports", in: "CommandLine",
             [
-                "Backup", "Causality", "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator",
+                "Causality", "ClusterBackup", "ClusterClient", "ClusterSecrets", "CommandSupport", "Coordinator",
                 "DataExports", "ProcessOutput", "RDBFormat", "RedisCommands", "StateMachines", argumentParser, nioCore,
                 nioLocks, nioPosix, nioSSL,
             ]),
@@ -607,10 +610,10 @@ let package = Package(
         executable(
             "toystore", in: "Executables/toystore",
             [
-                "AccessControl", "ArchivePlaces", "Backup", "CCommandKeeper", "Causality", "ClusterArchive",
-                "ClusterClient", "ClusterMessages", "ClusterSecrets", "CommandSupport", "Coordinator", "DataBackups",
-                "DataExports", "DynamoProtocol", "GroupKinds", "HTTPPosting", "KeyQueries", "NodeControl",
-                "NodeRequests", "PosixDisk", "ProcessOutput", "RPCFraming", "RedisCommands", "RedisImports", "Ring",
+                "AccessControl", "ArchivePlaces", "CCommandKeeper", "CPlatformCalls", "Causality", "ClusterArchive",
+                "ClusterBackup", "ClusterClient", "ClusterMessages", "ClusterSecrets", "CommandSupport", "Coordinator",
+                "DataBackups", "DataExports", "DynamoProtocol", "GroupKinds", "HTTPPosting", "KeyQueries",
+                "NodeControl", "PosixDisk", "ProcessOutput", "RPCFraming", "RedisCommands", "RedisImports", "Ring",
                 "Standby", "StateMachines", "Storage", "TableEngine", "TableTriggers", argumentParser, heap, nioCore,
                 nioHTTP1, nioLocks, nioPosix, nioSSL,
             ]),
@@ -621,11 +624,11 @@ let package = Package(
         .testTarget(
             name: "toystore-commandTests",
             dependencies: [
-                "AccessControl", "Backup", "Causality", "ClusterArchive", "ClusterClient", "ClusterMessages",
+                "AccessControl", "Causality", "ClusterArchive", "ClusterBackup", "ClusterClient", "ClusterMessages",
                 "CommandSupport", "Coordinator", "DataBackups", "DataExports", "GroupSnapshots", "HTTPPosting",
-                "IdealComponents", "KeyQueries", "NodeControl", "NodeRequests", "NodeSecurity", "PosixDisk",
-                "ProcessOutput", "RPC", "RPCFraming", "ReplicaSync", "Ring", "Standby", "StateMachines", "Storage",
-                "TableEngine", "TableItems", "TableTriggers", "toystore", argumentParser, nioCore, nioPosix,
+                "IdealComponents", "KeyQueries", "NodeControl", "NodeSecurity", "PosixDisk", "ProcessOutput", "RPC",
+                "RPCFraming", "ReplicaSync", "Ring", "Standby", "StateMachines", "Storage", "TableEngine", "TableItems",
+                "TableTriggers", "toystore", argumentParser, nioCore, nioPosix,
             ], path: "Tests/toystore-commandTests", swiftSettings: settings),
         executable(
             "toystore-bench", in: "Executables/toystore-bench",

@@ -1,6 +1,5 @@
 import ClusterMessages
 import CommandSupport
-import NodeRequests
 import ProcessOutput
 
 /// Where a key is stored, formatted as a small tree.

@@ -49,7 +49,6 @@ let package = Package(
                     moduleAliases: [
                         "Hashing": "ToystoreHashing", "Gossip": "ToystoreGossip", "Ring": "ToystoreRing",
                         "Storage": "ToystoreStorage", "RPC": "ToystoreRPC", "Coordinator": "ToystoreCoordinator",
-                        "Backup": "ToystoreBackup",
                     ]),
             ]),
         .executableTarget(

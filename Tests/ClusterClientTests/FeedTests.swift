@@ -2,6 +2,7 @@ import Causality
 import ClusterClient
 import Coordinator
 import KeyQueries
+import RPCFraming
 import StateMachines
 import Testing
 

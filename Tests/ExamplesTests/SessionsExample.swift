@@ -22,6 +22,7 @@ struct SessionsExample {
         // end
         #expect(user == User(name: "Ada", visits: 1))
         #expect(try await sessions.session(for: id) == nil)
+        #expect(try await sessions.update(id) { $0.visits += 1 } == nil)
         await store.stop()
     }
 }

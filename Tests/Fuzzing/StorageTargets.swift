@@ -6,7 +6,7 @@ import Ring
 import StateMachines
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 @testable import Storage
 
 extension FuzzTarget {

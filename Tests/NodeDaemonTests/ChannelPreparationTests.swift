@@ -2,6 +2,7 @@ import ClusterMessages
 import ConnectionAdmission
 import NIOCore
 import NodeRuntime
+import RPCFraming
 import Synchronization
 import Testing
 

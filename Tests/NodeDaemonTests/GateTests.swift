@@ -1,6 +1,7 @@
 import ClusterClient
 import FoundationEssentials
 import NIOCore
+import NodeControl
 import NodeGate
 import NodeRuntime
 import Synchronization

@@ -5,6 +5,7 @@ import Coordinator
 import LoadControl
 import NIOCore
 import NIOPosix
+import NodeControl
 import NodeGate
 import NodeRuntime
 import RPC

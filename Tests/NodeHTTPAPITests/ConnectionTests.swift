@@ -2,6 +2,7 @@ import ConnectionAdmission
 import Coordinator
 import NIOCore
 import NIOPosix
+import NodeControl
 import ServiceLifecycle
 import StateMachines
 import Synchronization

@@ -4,7 +4,6 @@ import Coordinator
 import NodeControl
 import NodeGate
 import NodeHTTPAPI
-import NodeRequests
 import Ring
 import StateMachines
 import Synchronization

@@ -1,6 +1,7 @@
 import ClusterMessages
 import FoundationEssentials
 import NIOHTTP1
+import NodeControl
 import StateMachines
 import Testing
 

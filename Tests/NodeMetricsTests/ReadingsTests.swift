@@ -1,5 +1,6 @@
 import MetricsTestKit
 import NodeControl
+import NodeRequests
 import Ring
 import StateMachines
 import Testing

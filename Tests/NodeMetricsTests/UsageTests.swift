@@ -1,5 +1,6 @@
 import ClusterMessages
 import MetricsTestKit
+import NodeControl
 import Testing
 
 @testable import NodeMetrics

@@ -3,6 +3,7 @@ import ClusterMessages
 import ConnectionAdmission
 import Coordinator
 import NIOCore
+import NodeControl
 import NodeGate
 import RedisCommands
 import StateMachines

@@ -2,6 +2,7 @@ import Causality
 import ClusterMessages
 import Coordinator
 import NIOCore
+import NodeControl
 import RedisCommands
 import Testing
 

@@ -3,6 +3,7 @@ import Coordinator
 import Hashing
 import KeyQueries
 import NIOCore
+import NodeControl
 import NodeGate
 import RedisCommands
 import RowGroups

@@ -3,6 +3,7 @@ import ClusterMessages
 import Coordinator
 import Foundation
 import Logging
+import NodeControl
 import NodeRuntime
 import StateMachines
 import Testing

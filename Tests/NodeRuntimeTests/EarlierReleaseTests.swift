@@ -1,3 +1,4 @@
+import ClusterMessages
 import Foundation
 import NodeRuntime
 import Testing

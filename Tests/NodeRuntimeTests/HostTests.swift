@@ -1,5 +1,6 @@
 import Gossip
 import NIOCore
+import NodeRequests
 import RPC
 import StateMachines
 import Storage

@@ -1,4 +1,5 @@
 import Causality
+import ClusterMessages
 import Coordinator
 import Logging
 import NIOCore

@@ -1,6 +1,7 @@
 import Coordinator
 import NIOCore
 import NIOPosix
+import NodeControl
 import StateMachines
 import Testing
 

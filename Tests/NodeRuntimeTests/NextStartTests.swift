@@ -1,3 +1,4 @@
+import ClusterMessages
 import Coordinator
 import Foundation
 import Testing

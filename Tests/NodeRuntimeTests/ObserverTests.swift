@@ -1,3 +1,4 @@
+import NodeControl
 import RPC
 import Testing
 

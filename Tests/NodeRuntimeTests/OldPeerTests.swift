@@ -2,6 +2,7 @@ import Foundation
 import Logging
 import NIOCore
 import NIOPosix
+import NodeRequests
 import RPC
 import RPCFraming
 import Ring

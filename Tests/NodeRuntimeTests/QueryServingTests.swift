@@ -3,8 +3,10 @@ import Foundation
 import KeyQueries
 import NIOCore
 import NIOPosix
+import NodeControl
 import NodeGate
 import NodeMetrics
+import NodeRequests
 import RPC
 import RPCFraming
 import Ring

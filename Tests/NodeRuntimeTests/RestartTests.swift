@@ -2,6 +2,7 @@ import Coordinator
 import Foundation
 import NIOCore
 import NIOPosix
+import NodeControl
 import NodeRuntime
 import PosixDisk
 import Ring

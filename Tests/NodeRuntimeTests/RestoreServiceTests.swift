@@ -1,7 +1,8 @@
-import Backup
 import Causality
+import ClusterBackup
 import Coordinator
 import NodeControl
+import NodeRequests
 import ReplicaSync
 import StateMachines
 import Storage

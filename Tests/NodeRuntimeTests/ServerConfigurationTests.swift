@@ -1,3 +1,4 @@
+import NodeControl
 import ReplicaSync
 import Ring
 import Testing

@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import InMemoryTracing
+import NodeRequests
 import StateMachines
 import Storage
 import Testing

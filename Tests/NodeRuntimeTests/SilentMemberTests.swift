@@ -1,3 +1,4 @@
+import ClusterMessages
 import Coordinator
 import Logging
 import NIOCore

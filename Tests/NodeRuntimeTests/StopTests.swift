@@ -1,7 +1,9 @@
+import ClusterMessages
 import Coordinator
 import Foundation
 import NIOCore
 import NIOPosix
+import NodeControl
 import NodeGate
 import NodeRuntime
 import StateMachines

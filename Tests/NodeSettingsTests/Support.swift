@@ -12,7 +12,7 @@ import Testing
 // Tests compare configurations.
 extension DaemonConfiguration: Equatable {
     /// Compares all properties, including those without a setting.
-    public static func == (left: Self, right: Self) -> Bool { "\(left)" == "\(right)" }
+    package static func == (left: Self, right: Self) -> Bool { "\(left)" == "\(right)" }
 }
 
 /// Loads a configuration from the three sources. The file is called `node.yaml`.

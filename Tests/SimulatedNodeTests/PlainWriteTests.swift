@@ -1,6 +1,7 @@
 import Causality
 import Coordinator
 import Hashing
+import NodeRequests
 import RPCFraming
 import Ring
 import StateMachines

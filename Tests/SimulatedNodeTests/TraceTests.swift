@@ -1,5 +1,6 @@
 import Causality
 import Coordinator
+import NodeControl
 import ReplicaSync
 import StateMachines
 import Storage

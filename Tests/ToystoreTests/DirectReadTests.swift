@@ -2,6 +2,7 @@ import Coordinator
 import Dispatch
 import NIOCore
 import NIOPosix
+import NodeControl
 import NodeGate
 import NodeRequests
 import NodeRuntime

@@ -13,7 +13,7 @@ import Storage
 import Synchronization
 import Testing
 
-@testable import Backup
+@testable import ClusterBackup
 @testable import CommandSupport
 @testable import DataBackups
 @testable import toystore

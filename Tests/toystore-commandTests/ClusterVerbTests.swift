@@ -1,7 +1,6 @@
 import ClusterMessages
 import FoundationEssentials
 import NodeControl
-import NodeRequests
 import ProcessOutput
 import Testing
 

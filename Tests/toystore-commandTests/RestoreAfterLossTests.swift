@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import Testing
 
 @testable import CommandSupport

@@ -1,6 +1,6 @@
 import ArchivePlaces
-import Backup
 import ClusterArchive
+import ClusterBackup
 import CommandSupport
 import DataBackups
 import ProcessOutput

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Backup
+import ClusterBackup
 import ClusterMessages
 import CommandSupport
 import DataBackups

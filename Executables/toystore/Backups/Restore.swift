@@ -1,6 +1,6 @@
 import ArchivePlaces
 import ArgumentParser
-import Backup
+import ClusterBackup
 import CommandSupport
 import DataBackups
 

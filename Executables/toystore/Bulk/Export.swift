@@ -5,7 +5,6 @@ import Coordinator
 import DataExports
 import FoundationEssentials
 import NodeControl
-import NodeRequests
 import Ring
 import StateMachines
 

@@ -1,6 +1,6 @@
 import CCommandKeeper
+import CPlatformCalls
 import CommandSupport
-import CoreFoundation
 import Dispatch
 import Glibc
 import StateMachines
@@ -54,11 +54,11 @@ struct KeptCommand: Sendable {
     func checkProgram(in searchPath: String?) throws(CommandFailure) {
         let folders = (searchPath ?? "/bin:/usr/bin").split(separator: ":", omittingEmptySubsequences: false)
         let prefixes = arguments[0].contains(UInt8(ascii: "/")) ? [""] : folders.map { $0.isEmpty ? "" : "\($0)/" }
-        var (error, status): (Int32, stat) = (ENOENT, stat())
+        var (error, status): (Int32, toystore_status) = (ENOENT, toystore_status())
         for prefix in prefixes {
             let path: [CChar] = Self.terminated(Array(prefix.utf8) + arguments[0])
-            guard stat(path, &status) == 0 else { continue }
-            if status.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 { return }
+            guard toystore_examine(toystore_current_folder(), path, &status) == 0 else { continue }
+            if status.is_regular, access(path, X_OK) == 0 { return }
             error = EACCES
         }
         throw failure(error)

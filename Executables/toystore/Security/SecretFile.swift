@@ -1,5 +1,5 @@
 import ClusterSecrets
-import CoreFoundation
+import FoundationEssentials
 import Glibc
 
 /// Writes a secret file so that no node ever reads a part of it, and no other user any of it.
@@ -17,9 +17,12 @@ struct SecretFile {
         let target = String(cString: resolved)
         free(resolved)
         try write(secrets, beside: target) { draft, file in
-            var old = stat()
-            return stat(target, &old) == 0 && fchown(file, old.st_uid, old.st_gid) == 0
-                && fchmod(file, old.st_mode & 0o777) == 0 && rename(draft, target) == 0
+            guard let old = try? FileManager.default.attributesOfItem(atPath: target),
+                let owner = old[.ownerAccountID] as? UInt, let group = old[.groupOwnerAccountID] as? UInt,
+                let mode = old[.posixPermissions] as? UInt
+            else { return false }
+            return fchown(file, uid_t(owner), gid_t(group)) == 0 && fchmod(file, mode_t(mode) & 0o777) == 0
+                && rename(draft, target) == 0
         }
     }
 

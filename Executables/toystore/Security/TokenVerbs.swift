@@ -1,6 +1,6 @@
 import AccessControl
 import ArgumentParser
-import Backup
+import ClusterBackup
 import ClusterSecrets
 import CommandSupport
 import Ring

@@ -50,18 +50,8 @@ public struct ClientTLS: Sendable {
 
         func encrypt(_ channel: any Channel, to host: String) -> EventLoopFuture<PlaintextFallback?> {
             connector.connect(on: channel, to: host).map { _ in nil }.flatMapErrorThrowing {
-                throw ConnectionCloseReason.transport(ConnectionCloseReason.prefixOfTLS + "\($0)")
+                throw ConnectionCloseReason.tlsFailed("\($0)")
             }
         }
-    }
-}
-
-extension ConnectionCloseReason {
-    /// Marks a `transport` reason, because a new case would break programs that switch over this enum.
-    fileprivate static let prefixOfTLS: String = "TLS has failed: "
-
-    /// Whether a client's handshake of TLS has failed.
-    package var isOfTLS: Bool {
-        if case .transport(let text) = self { text.hasPrefix(Self.prefixOfTLS) } else { false }
     }
 }

@@ -1,6 +1,5 @@
 import ClusterClient
 import Coordinator
-import NodeRequests
 import RPC
 import StateMachines
 
@@ -25,7 +24,7 @@ extension ClientFailure {
             "Use a token that allows it, or --secret-file."
         case _ where isDenied:
             "Give --secret-file, or --tls-ca and a valid token in --token-file or TOYSTORE_TOKEN."
-        case .unreachable(let nodes) where nodes.contains { $0.reason?.isOfTLS == true }:
+        case .unreachable(let nodes) where nodes.contains { if case .tlsFailed = $0.reason { true } else { false } }:
             "Check --node, and --secret-file or --tls-ca."
         case .unreachable(let nodes) where nodes.contains { $0.reason == .speaksHTTP }:
             "Pass the node's base port to --node: \(Endpoint.standardPort) unless it was configured, and usually one below the HTTP port."

@@ -1,5 +1,5 @@
-import Backup
 import ClusterArchive
+import ClusterBackup
 import ClusterClient
 import Standby
 

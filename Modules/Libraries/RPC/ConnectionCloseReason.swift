@@ -9,6 +9,8 @@ public enum ConnectionCloseReason: Error, Equatable, Sendable {
     case closedByRemote
     /// An operating system error as a message for users: connection refused, no route to the host, reset…
     case transport(String)
+    /// The handshake of TLS has failed, for this reason.
+    case tlsFailed(String)
     /// No TCP connection within the connect timeout.
     case connectTimeout
     /// No handshake within the handshake timeout.
@@ -38,6 +40,7 @@ extension ConnectionCloseReason: CustomStringConvertible {
         case .closedHere: "closed by this end"
         case .closedByRemote: "closed by the remote end"
         case .transport(let text): text
+        case .tlsFailed(let reason): "TLS has failed: \(reason)"
         case .connectTimeout: "timed out while connecting"
         case .handshakeTimeout: "timed out during the handshake"
         case .refusedByRemote(let refusal): "rejected by the remote end: \(refusal)"

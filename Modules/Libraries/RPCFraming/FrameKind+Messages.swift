@@ -31,7 +31,7 @@ extension FrameKind {
     package static let member: FrameKind = FrameKind(rawValue: 28)
     /// A `ChannelMessage` between nodes; answered by the number of its receivers.
     package static let channel: FrameKind = FrameKind(rawValue: 29)
-    /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `Backup` has both.
+    /// A `BackupRequest` of the command line; answered by a `BackupResponse`. The module `ClusterBackup` has both.
     package static let backup = FrameKind(rawValue: 30)
     /// A `RedisQuestion` between nodes; answered by a `RedisAnswer`. The module `KeyQueries` has both.
     package static let redis: FrameKind = FrameKind(rawValue: 32)

@@ -1,5 +1,5 @@
-import Backup
 import ClusterArchive
+import ClusterBackup
 import KeyQueries
 import Ring
 import StateMachines

@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import GroupSnapshots
 import ReplicaSync
 import StateMachines

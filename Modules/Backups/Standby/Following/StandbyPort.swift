@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import StateMachines
 
 /// The port from a follower to its cluster. Each call ends in a bounded time, and a lost answer is `unavailable`.

@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import ClusterClient
 import GroupKinds
 import Ring

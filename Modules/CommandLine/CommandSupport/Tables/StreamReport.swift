@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import Ring
 
 /// One stream of a table, and the space that it takes.

@@ -1,7 +1,7 @@
 import AccessControl
-import Backup
 import Causality
 import ClusterArchive
+import ClusterBackup
 import CommandSupport
 import DynamoProtocol
 import GroupSnapshots

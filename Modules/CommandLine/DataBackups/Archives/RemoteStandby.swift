@@ -1,7 +1,7 @@
 import AccessControl
 import ArchivePlaces
-import Backup
 import ClusterArchive
+import ClusterBackup
 import ClusterClient
 import CommandSupport
 import Ring

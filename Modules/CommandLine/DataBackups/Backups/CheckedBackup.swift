@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import CommandSupport
 import PosixDisk
 import StateMachines

@@ -1,5 +1,5 @@
-import Backup
 import Causality
+import ClusterBackup
 import ClusterClient
 import CommandSupport
 import Coordinator

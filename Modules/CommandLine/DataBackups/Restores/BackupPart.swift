@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import CommandSupport
 
 /// A table or a database of the atomic Redis port in a backup, and the name or number that a restore gives it.

@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import CommandSupport
 
 /// A table or a database in a backup, and what a restore has done with it.

@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import CommandSupport
 
 /// The place in the cluster to which a table or a database goes.

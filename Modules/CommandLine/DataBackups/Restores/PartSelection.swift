@@ -1,5 +1,5 @@
 import ArgumentParser
-import Backup
+import ClusterBackup
 import CommandSupport
 
 /// The options with which a restore takes only some tables and databases.

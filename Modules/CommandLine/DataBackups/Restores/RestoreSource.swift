@@ -1,5 +1,5 @@
 import AccessControl
-import Backup
+import ClusterBackup
 import CommandSupport
 import ReplicaSync
 import StateMachines

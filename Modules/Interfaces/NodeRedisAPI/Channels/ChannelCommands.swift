@@ -3,7 +3,6 @@ import KeyQueries
 import NIOCore
 import NodeControl
 import NodeGate
-import NodeRequests
 import RedisCommands
 import StateMachines
 

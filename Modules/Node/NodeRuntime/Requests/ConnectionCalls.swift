@@ -1,6 +1,6 @@
 import AccessControl
-import Backup
 import ClusterArchive
+import ClusterBackup
 import ClusterMessages
 import Coordinator
 import DynamoProtocol

@@ -1,4 +1,4 @@
-import Backup
+import ClusterBackup
 import ClusterMessages
 import ConnectionAdmission
 import Coordinator

@@ -1,5 +1,5 @@
-import Backup
 import Causality
+import ClusterBackup
 import Histories
 import NodeControl
 import NodeRequests

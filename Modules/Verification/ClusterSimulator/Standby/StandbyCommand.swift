@@ -1,6 +1,6 @@
-import Backup
 import Causality
 import ClusterArchive
+import ClusterBackup
 import GroupSnapshots
 import Ring
 import Standby

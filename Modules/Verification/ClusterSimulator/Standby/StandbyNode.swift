@@ -1,6 +1,6 @@
-import Backup
 import Causality
 import ClusterArchive
+import ClusterBackup
 import GroupKinds
 import GroupSnapshots
 import KeyQueries

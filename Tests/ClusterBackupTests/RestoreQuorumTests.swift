@@ -7,7 +7,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 /// A restore into a cluster whose partitions move.
 @Suite struct RestoreQuorumTests {

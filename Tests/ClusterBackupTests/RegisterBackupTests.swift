@@ -6,7 +6,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct RegisterBackupTests {
     private let cluster: TestCluster

@@ -3,7 +3,7 @@ import Storage
 import Synchronization
 import Testing
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct SegmentReadingTests {
     /// A file of zeros that knows which of its chunks are in the page cache.

@@ -5,7 +5,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct SnapshotKeeperTests {
     private let member: TestMember

@@ -4,7 +4,7 @@ import Ring
 import StateMachines
 import Testing
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct RestoreComparisonTests {
     private let entries: [TransferEntry]

@@ -3,7 +3,7 @@ import ReplicaSync
 import StateMachines
 import Testing
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct MessageTests {
     /// Checks that a message is decoded as it was, that no truncation is, and that no changed byte traps.

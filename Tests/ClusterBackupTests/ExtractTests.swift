@@ -4,7 +4,7 @@ import StateMachines
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 @testable import Storage
 
 @Suite struct ExtractTests {

@@ -4,7 +4,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct BackupDirectoryTests {
     private let cluster: TestCluster

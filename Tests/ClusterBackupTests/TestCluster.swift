@@ -7,7 +7,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 /// The store of a member on a virtual disk.
 struct TestMember {

@@ -7,7 +7,7 @@ import Storage
 import Testing
 import VirtualDisk
 
-@testable import Backup
+@testable import ClusterBackup
 
 @Suite struct RestoreTests {
     private let cluster: TestCluster

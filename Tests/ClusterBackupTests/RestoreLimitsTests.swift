@@ -4,8 +4,8 @@ import StateMachines
 import Storage
 import Testing
 
-@testable import Backup
 @testable import Causality
+@testable import ClusterBackup
 
 @Suite struct RestoreLimitsTests {
     private let cluster: TestCluster
