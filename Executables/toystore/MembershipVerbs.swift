@@ -46,6 +46,7 @@ struct Plan: Verb {
     }
 
     func validate() throws {
+        guard changes.isEmpty || !balanceTables else { throw ValidationError("--balance-tables is a plan of its own.") }
         guard !changes.isEmpty || balanceTables else {
             throw ValidationError("Give a change: --leave, --remove, --replace, --weight, --zone or --admit.")
         }

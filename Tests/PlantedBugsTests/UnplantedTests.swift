@@ -1,3 +1,4 @@
+#if !PlantedBugs
 import Causality
 import ClusterSimulator
 import Histories
@@ -28,3 +29,4 @@ import Testing
         #expect(!verdicts.contains { $0.isFound })
     }
 }
+#endif

@@ -103,11 +103,12 @@ build_with_tls() {
 # Builds the optimized simulator with the time that other stages leave.
 begin_simulator() { begin simulator when_idle build_programs planted toystore-sim; }
 
-# ci_stages OPTION…: what .ci/run adds to tools/test, apart from the planted bugs. It follows `begin_simulator`. The
-# options are for the unit tests. The scripts mostly wait, so all that only computes ends after them.
+# ci_stages PATTERN: what .ci/run adds to tools/test, apart from the planted bugs. It follows `begin_simulator`. The
+# pattern selects the tests that are repeated with TLS. The scripts mostly wait, so all that only computes ends later.
 ci_stages() {
     essential_stage "build with TLS" "$build_advice" build_with_tls
-    begin_unit_stages tls "$@"
+    begin_unit_stages tls --skip "$(tests_of_tls_targets)"
+    stage "tests with TLS" "$test_advice" once "tests with TLS" unit_tests tls --no-parallel --filter "$1"
     begin simulation when_idle simulation
     stage "scripts of CI" "$script_advice" in_lanes 2 tls ci
     essential_stage "build of the simulator" "$build_advice" finish simulator

@@ -25,12 +25,13 @@ files_with_tls() {
     echo "$files"
 }
 
-# Prints a pattern for the tests in all other files of `tls_targets`. The ID of a test ends with its file and line.
-tests_without_tls() {
+# These print patterns: for all tests of `tls_targets`, and for those in such files. A test's ID ends with its place.
+tests_of_tls_targets() { echo "^($(tls_targets | tr - _ | paste -sd '|'))\."; }
+tests_in_files_with_tls() {
     local target names
     for target in $(tls_targets); do
         names=$(files_with_tls "$target" | sed 's#.*/##; s/[.+]/\\&/g' | paste -sd '|')
-        echo "^${target//-/_}\.(?!.*/($names):).*\.swift:"
+        echo "^${target//-/_}\..*/($names):"
     done | paste -sd '|'
 }
 

@@ -18,7 +18,7 @@ struct PeerEncryption: ChannelEncryption {
             return nil
         }.flatMapErrorThrowing { error in
             guard error as? HandshakeFailure == .notSpoken, !insists, guests.logins.servesPlaintext else {
-                throw ConnectionCloseReason.transport("\(error)")
+                throw ConnectionCloseReason.tlsFailed("\(error)")
             }
             return { adoptPlaintext($0) }
         }

@@ -9,7 +9,7 @@ import StateMachines
 public struct ActorID: Hashable, Sendable {
     /// The node.
     public let node: NodeID
-    /// The epoch, 1 or more, allocated by an ``EpochAllocator``.
+    /// The epoch, 1 or more, allocated by an `EpochAllocator`.
     public let epoch: UInt64
 
     /// Creates the actor of `node` in `epoch`.

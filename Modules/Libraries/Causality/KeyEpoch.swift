@@ -32,7 +32,7 @@ public enum KeyEpoch: Hashable, Sendable {
     ///   - local: The context and epoch of its record before the operation, or `nil` if there is none: the key is new,
     ///     or its record was reaped, lost or damaged. In all of these cases the record begins a new lifetime.
     ///   - floor: The first epoch that was issued after the node last stopped uncleanly, found damage beyond a torn
-    ///     tail, or was restored (``EpochAllocator/firstOfThisRun``). A record with an earlier epoch may lack its last
+    ///     tail, or was restored (`EpochAllocator.firstOfThisRun`). A record with an earlier epoch may lack its last
     ///     writes. At least 1, so that a record without an epoch (0) gets one.
     ///   - incoming: The context of the replicated object, or the one that the client sent; empty if it sent none.
     public static func forStore(

@@ -2,7 +2,8 @@ import StateMachines
 
 extension ReapGeneration {
     /// The maximum size of the extension field in bytes.
-    package static let fieldByteLimit = 3 + ByteBuffer.varintByteLimit
+    @inlinable
+    package static var fieldByteLimit: Int { 3 + ByteBuffer.varintByteLimit }
 
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         self.init(try buffer.decodeVarint("generation"))

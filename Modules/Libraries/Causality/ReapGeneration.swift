@@ -5,14 +5,16 @@
 /// which it was read. If that is further away, the copy comes from a message that was delayed for long, or from a disk
 /// that has gone back in time, and its value may have been deleted and reaped since. Reaping.md of `ReplicaSync` has
 /// the proof.
-package struct ReapGeneration: Hashable, Comparable, Sendable {
+@usableFromInline package struct ReapGeneration: Hashable, Comparable, Sendable {
     /// The counter.
-    package let number: UInt64
+    @usableFromInline package let number: UInt64
 
     /// The generation of a new store, and of a cluster that has never reaped a tombstone.
+    @inlinable
     package static var first: ReapGeneration { ReapGeneration(0) }
 
     /// Creates the generation with a number.
+    @inlinable
     package init(_ number: UInt64) {
         self.number = number
     }
@@ -23,11 +25,13 @@ package struct ReapGeneration: Hashable, Comparable, Sendable {
     }
 
     /// Returns whether two members can have these generations at the same time: they differ by at most one.
+    @inlinable
     package func overlaps(_ other: ReapGeneration) -> Bool {
         max(number, other.number) - min(number, other.number) <= 1
     }
 
     /// Orders generations by their numbers.
+    @inlinable
     package static func < (left: Self, right: Self) -> Bool {
         left.number < right.number
     }

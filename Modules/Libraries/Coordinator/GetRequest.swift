@@ -2,7 +2,7 @@ import StateMachines
 
 /// A read of one key.
 public struct GetRequest: Hashable, Sendable {
-    /// The key, 1 to ``RequestLimits/keyBytes`` arbitrary bytes.
+    /// The key, 1 to 4096 arbitrary bytes.
     public var key: ByteBuffer
     /// R, PR, sloppy or strict, and the timeout.
     public var options: RequestOptions

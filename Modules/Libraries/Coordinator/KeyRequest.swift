@@ -134,7 +134,8 @@ package enum WriteRequest: Equatable, Sendable {
 }
 
 /// Limits for the requests of clients. Repair and handoff of existing data are exempt.
-package enum RequestLimits {
+@usableFromInline package enum RequestLimits {
     /// The maximum length of a key in bytes; the minimum is 1.
-    package static let keyBytes = 4096
+    @inlinable
+    package static var keyBytes: Int { 4096 }
 }

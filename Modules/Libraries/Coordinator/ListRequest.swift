@@ -7,7 +7,7 @@ public struct ListRequest: Hashable, Sendable {
     /// The maximum of ``limit``, and its default.
     public static let keyLimit = 1000
 
-    /// The bytes with which the keys begin, at most ``RequestLimits/keyBytes``; empty for all keys.
+    /// The bytes with which the keys begin, at most 4096; empty for all keys.
     public var prefix: ByteBuffer
     /// The ``KeyPage/next`` of the previous page, or 0 for the first page. Any node of the cluster accepts it, at any
     /// later time, because it is the first token of the page.

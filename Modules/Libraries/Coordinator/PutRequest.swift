@@ -3,7 +3,7 @@ import StateMachines
 
 /// A write of one key; a delete is the write of a tombstone.
 public struct PutRequest: Equatable, Sendable {
-    /// The key, 1 to ``RequestLimits/keyBytes`` arbitrary bytes.
+    /// The key, 1 to 4096 arbitrary bytes.
     public var key: ByteBuffer
     /// The value with its content type, or a tombstone.
     public var content: Sibling.Content

@@ -1,13 +1,14 @@
 import StateMachines
 
 /// A reading of a node's monotonic clock. Only the node itself can compare it with other readings.
-package struct NodeTime: Hashable, Sendable {
+@usableFromInline package struct NodeTime: Hashable, Sendable {
     /// The start of the node's process, a random number: its clock means nothing to the next process.
-    package var bootID: UInt64
+    @usableFromInline package var bootID: UInt64
     /// The reading.
-    package var instant: Instant
+    @usableFromInline package var instant: Instant
 
     /// Creates the reading of a clock.
+    @inlinable
     package init(bootID: UInt64, instant: Instant) {
         self.bootID = bootID
         self.instant = instant
@@ -20,13 +21,14 @@ package struct NodeTime: Hashable, Sendable {
 /// most, without synchronized clocks. The sender received that time later than it was read, so it knows when the
 /// coordinator can no longer apply the write. Until then it does not report an unknown outcome to the client. Therefore
 /// a coordinator that stops for a while, and then processes old writes, cannot replace newer values with them.
-package struct WriteLease: Hashable, Sendable {
+@usableFromInline package struct WriteLease: Hashable, Sendable {
     /// A time that the coordinator has reported.
-    package var start: NodeTime
+    @usableFromInline package var start: NodeTime
     /// Nanoseconds since ``start``.
-    package var duration: Int64
+    @usableFromInline package var duration: Int64
 
     /// Creates a lease.
+    @inlinable
     package init(start: NodeTime, duration: Int64) {
         self.start = start
         self.duration = duration
@@ -34,6 +36,7 @@ package struct WriteLease: Hashable, Sendable {
 
     /// Returns the end of the lease on the clock of the coordinator, whose boot ID this is. Returns `nil` if the lease
     /// was given by an earlier process.
+    @inlinable
     package func end(bootID: UInt64) -> Instant? {
         start.bootID == bootID ? start.instant.advanced(byNanoseconds: max(duration, 0)) : nil
     }

@@ -4,9 +4,9 @@
 /// extra bytes are rejected.
 extension FrameKind {
     /// A client's `KeyRequest`; answered by a `KeyResponse`.
-    package static let request = FrameKind(rawValue: 16)
+    @usableFromInline package static let request = FrameKind(rawValue: 16)
     /// A `PeerRequest` between nodes; answered by a `PeerResponse`.
-    package static let replica = FrameKind(rawValue: 17)
+    @usableFromInline package static let replica = FrameKind(rawValue: 17)
     /// A `HandoffRequest` between nodes; answered by a `HandoffResponse`.
     package static let handoff = FrameKind(rawValue: 18)
     /// A `MembershipExchange` between nodes; answered by another.

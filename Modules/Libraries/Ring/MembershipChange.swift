@@ -55,7 +55,7 @@ public enum MembershipChange: Hashable, Sendable {
 extension Membership {
     /// Applies an operator's change. Returns `false`, and changes nothing, if there is a ``refusal(of:)``.
     ///
-    /// Unlike a ``MembershipPlan``, this neither judges risks nor guards against concurrent changes.
+    /// Unlike a `MembershipPlan`, this neither judges risks nor guards against concurrent changes.
     @discardableResult
     public mutating func apply(_ change: MembershipChange) -> Bool {
         guard refusal(of: change) == nil else { return false }

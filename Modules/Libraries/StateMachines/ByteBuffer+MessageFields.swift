@@ -2,6 +2,7 @@
 
 extension ByteBuffer {
     /// Writes a number as a varint; a negative one, which is never valid, as 0.
+    @inlinable
     @inline(__always)
     package mutating func writeNumber(_ number: Int) {
         writeVarint(UInt64(max(number, 0)))

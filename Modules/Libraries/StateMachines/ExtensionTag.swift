@@ -7,11 +7,12 @@
 /// | … | content |
 ///
 /// Readers skip unknown tags, so a message can grow without a new protocol version.
-package struct ExtensionTag: RawRepresentable, Hashable, Sendable {
+@usableFromInline package struct ExtensionTag: RawRepresentable, Hashable, Sendable {
     /// The byte that identifies the field.
-    package let rawValue: UInt8
+    @usableFromInline package let rawValue: UInt8
 
     /// Creates the tag with this byte.
+    @inlinable
     package init(rawValue: UInt8) {
         self.rawValue = rawValue
     }

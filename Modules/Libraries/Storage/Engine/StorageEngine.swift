@@ -1,7 +1,7 @@
 import Ring
 import StateMachines
 
-/// A store of records, whose keys and values are bytes that it does not interpret. An ``ObjectStore`` keeps its objects
+/// A store of records, whose keys and values are bytes that it does not interpret. An `ObjectStore` keeps its objects
 /// in one.
 ///
 /// Any number of threads can read at the same time, and they never wait for the disk of a write. Writes

@@ -7,6 +7,8 @@ public enum StorageFailure: Error, Hashable, Sendable {
     /// The disk does not have enough space for this write, or the space left is reserved for others (``SpaceUse``).
     /// Nothing was written.
     case full
+    /// The memory that the store may use is nearly used up, so it takes no new keys.
+    case outOfMemory
     /// A system call failed: its error number, and a sentence that names the call, the path and the reason.
     case inputOutput(code: Int32, String)
     /// Another process, or another engine in this one, has the directory open.
@@ -52,6 +54,7 @@ extension StorageFailure: CustomStringConvertible {
         case .alreadyExists(let path): "\(path) already exists"
         case .full:
             "the disk is full, or has no inodes left: reads and deletes still work, other writes fail until there is room"
+        case .outOfMemory: "memory is nearly used up: reads and deletes still work, new keys fail until there is room"
         case .inputOutput(_, let sentence): sentence
         case .locked(let path): "\(path) is in use by another process"
         case .tooLarge(let limit): "the write exceeds the limit of \(limit) bytes"

@@ -13,10 +13,6 @@ package enum MemoryPressure: Comparable, Sendable {
 }
 
 extension StorageFailure {
-    /// The refusal of a new key under ``MemoryPressure``. Its code is `ENOMEM`, since a new case would break programs.
-    package static let outOfMemory: StorageFailure = .inputOutput(
-        code: 12, "memory is nearly used up: reads and deletes still work, new keys fail until there is room")
-
     /// Whether the disk is full, or the memory limit is reached.
     package var isLackOfRoom: Bool { self == .full || self == .outOfMemory }
 }

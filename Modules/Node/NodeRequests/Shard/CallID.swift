@@ -11,11 +11,12 @@ import StateMachines
 ///     bits 22–0    slot in the table
 ///
 /// If the request is over when the answer arrives, the generation no longer matches, and the answer is ignored.
-package struct CallID: Hashable, Sendable {
+@usableFromInline package struct CallID: Hashable, Sendable {
     /// The ID as one integer.
-    package let rawValue: UInt64
+    @usableFromInline package let rawValue: UInt64
 
     /// Creates an ID from its integer.
+    @inlinable
     package init(rawValue: UInt64) {
         self.rawValue = rawValue
     }
