@@ -11,6 +11,16 @@ import Testing
 @Suite struct MessageLimitTests {
     private typealias Golden = GoldenMessageTests
 
+    @Test func `a page can have 4096 keys, because those of one token stay together`() throws {
+        var page = KeyPage(next: nil)
+        page.keys = Array(repeating: ByteBuffer(string: "k"), count: 4096)
+        var bytes = encoded { ListResponse.success(page).encode(into: &$0) }
+        #expect(try ListResponse(decoding: &bytes).get().keys.count == 4096)
+        page.keys.append(ByteBuffer(string: "k"))
+        bytes = encoded { ListResponse.success(page).encode(into: &$0) }
+        #expect(throws: DecodingFailure.tooLarge("keys of a page", limit: 4096)) { try ListResponse(decoding: &bytes) }
+    }
+
     @Test func `a key has 1 to 4096 bytes in every message`() throws {
         for (count, failure) in [
             (0, DecodingFailure.invalid("key")), (1, nil), (4096, nil), (4097, .tooLarge("key", limit: 4096)),
