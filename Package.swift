@@ -516,8 +516,8 @@ let package = Package(
         tests(
             "ClusterSimulator",
             [
-                "Causality", "Coordinator", "Gossip", "Histories", "PlantedBugs", "RPCFraming", "Ring", "StateMachines",
-                "Storage", "VirtualTime",
+                "Causality", "Coordinator", "Gossip", "Histories", "PlantedBugs", "RPCFraming", "Ring", "SimulatedNode",
+                "StateMachines", "Storage", "VirtualTime",
             ]),
         module(
             "ModelChecker", in: "Verification",

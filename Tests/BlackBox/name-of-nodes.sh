@@ -32,7 +32,10 @@ succeeds admin wait --at-most 60s
 new_token token --write '' --read ''
 login=(--token-file token --tls-ca ca.pem)
 
-for node in other.test 127.0.0.1; do refused 3 'TLS has failed' "$toystore" put key value --node "$node" "${login[@]}"; done
+for node in other.test 127.0.0.1; do
+    refused 3 'TLS has failed' "$toystore" put key value --node "$node" "${login[@]}"
+    grep -q 'Check --node, and' out || fail "a failed handshake gets no advice" out
+done
 refused 2 'is about one node' admin leave --when-removed --node all.test
 prints 'n2 stays a member' admin leave --when-removed --node one.test
 succeeds admin backup backup --node all.test

@@ -1,6 +1,7 @@
 import Gossip
 import RPCFraming
 import Ring
+import SimulatedNode
 import StateMachines
 import Testing
 import VirtualTime
