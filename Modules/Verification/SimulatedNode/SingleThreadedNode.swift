@@ -232,7 +232,8 @@ package final class SingleThreadedNode: StateMachine {
     /// The time at which ``expire(at:into:)`` has to be called next.
     package var nextDeadline: Instant? {
         // This is on the hot path: drivers read it after every event.
-        var earliest = Self.earliest(of: shards)
+        var earliest = Instant.distantFuture
+        for index in shards.indices { earliest = min(earliest, Self.deadline(of: &shards[index])) }
         if let deadline = control.nextDeadline {
             earliest = min(earliest, deadline)
         }
@@ -244,17 +245,9 @@ package final class SingleThreadedNode: StateMachine {
         return earliest == .distantFuture ? nil : earliest
     }
 
-    /// Returns the earliest deadline of the shards. It is a function of its own because access through the class would
-    /// copy each shard, which is large.
-    private static func earliest(of shards: [RequestShard]) -> Instant {
-        var earliest = Instant.distantFuture
-        for index in shards.indices {
-            if let deadline = shards[index].nextDeadline {
-                earliest = min(earliest, deadline)
-            }
-        }
-        return earliest
-    }
+    /// Takes the shard as `inout`, because any other access through the class would copy it, and it is large.
+    @inline(never)
+    private static func deadline(of shard: inout RequestShard) -> Instant { shard.nextDeadline ?? .distantFuture }
 
     // MARK: - Events
 
