@@ -225,16 +225,6 @@ def polls_end_when_they_are_out_of_sight(page):
     assert page.evaluate("mostPolls") == 2
 
 
-def a_cluster_that_cannot_sort_is_listed_without_order(page):
-    page.route(re.compile("v1/databases/keys"), lambda route: refuse(route, 400))
-    operate(page, "put", *map(str.encode, numbered("mixed/", range(120))))
-    browse(page, "mixed/")
-    expect(page.locator("#listed a")).to_have_count(100)
-    expect(page.locator("#listing-notes")).to_contain_text("in no useful order")
-    press(page, "Next page")
-    expect(page.locator("#listed a")).to_have_count(20)
-
-
 def a_long_key_and_its_list_fit_a_phone(page):
     operate(page, "put", b"long/" + b"x" * 500, b"long/\xff" + b"x" * 500)
     page.set_viewport_size({"width": 390, "height": 844})
@@ -254,6 +244,5 @@ CHECKS = (
     a_live_page_keeps_its_length,
     a_live_list_survives_failures,
     polls_end_when_they_are_out_of_sight,
-    a_cluster_that_cannot_sort_is_listed_without_order,
     a_long_key_and_its_list_fit_a_phone,
 )

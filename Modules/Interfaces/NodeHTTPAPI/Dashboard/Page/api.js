@@ -122,12 +122,6 @@ export async function keys(parameters, signal) {
   return { ...page, keys: page.keys.map(keyState) };
 }
 
-/** Returns such a page with only the stored keys, which a cluster can list even if it cannot sort them. */
-export async function unsortedKeys({ prefix, cursor, limit }, signal) {
-  const page = await query("v1/keys", { prefix, after: cursor, limit }, signal);
-  return { ...page, keys: page.keys.map(keyState), missing: page.missing.map(({ name }) => name) };
-}
-
 /** Returns a page of the `rows` of a key of the atomic port. */
 export async function atomicValue({ db, key, at, member, backwards }, limit, signal) {
   const page = await query("v1/databases/value", { db, key, member, cursor: at, reverse: backwards, limit }, signal);

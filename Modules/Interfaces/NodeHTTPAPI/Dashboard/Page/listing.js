@@ -15,7 +15,6 @@ const pageLength = 100;
 const requestLimit = 20;
 /** The same for an atomic database, once something has been found in it. */
 const scanLimit = 4;
-const unordered = "The keys are in no useful order, and not live, until all members run a release that can sort them.";
 
 const fields = fieldsOf("listing");
 const [list, outcome] = [byId("listed"), byId("listing-outcome")];
@@ -53,7 +52,6 @@ export function setUpListing() {
   byId("more").addEventListener("click", () => {
     outcome.focus();
     if (page.isOrdered && page.last) open({ after: page.last });
-    else if (page.isUnsortable) load(page);
     else open({ cursor: page.next });
   });
   byId("listing").addEventListener("click", ({ target }) => {
@@ -77,8 +75,8 @@ function followLink() {
   load();
 }
 
-/** Shows the page that is wanted, or what follows an earlier page that only the node's cursor can continue. */
-async function load(earlier) {
+/** Shows the page that is wanted. */
+async function load() {
   follower.stop();
   loading?.abort();
   const { signal } = (loading = new AbortController());
@@ -92,10 +90,7 @@ async function load(earlier) {
     return report(outcome, `Your token may not read ${readable.length > 0 ? "this database" : "any keys"}.`, "neutral");
   }
   try {
-    const found = await read(earlier ?? {}, signal).catch((error) => {
-      if (earlier || isAtomic(wanted.db) || error.problem?.status !== 400 || error.problem.parameter) throw error;
-      return read({ isUnsortable: true }, signal);
-    });
+    const found = await read(signal);
     if (signal.aborted) return;
     page = found;
     draw();
@@ -106,11 +101,12 @@ async function load(earlier) {
   }
 }
 
-async function read({ isUnsortable = false, next = wanted.cursor }, signal) {
+async function read(signal) {
   const range = wanted;
-  const isOrdered = !isUnsortable && !isAtomic(range.db);
+  let next = range.cursor;
+  const isOrdered = !isAtomic(range.db);
   const isLive = isOrdered && fields.live.checked;
-  const found = { isOrdered, isUnsortable, isFirst: !next && !range.after, missing: new Set(), changes: null };
+  const found = { isOrdered, isFirst: !next && !range.after, missing: new Set(), changes: null };
   // An atomic database repeats its folders.
   const byName = new Map();
   // One more key shows whether another page follows.
@@ -118,7 +114,7 @@ async function read({ isUnsortable = false, next = wanted.cursor }, signal) {
   const mostRequests = () => (isAtomic(range.db) && byName.size > 0 ? scanLimit : requestLimit);
   for (let count = 0; count < mostRequests() && byName.size < length; count += 1) {
     const parameters = { ...range, cursor: next, limit: length - byName.size, changes: isLive && count === 0 };
-    const answer = await (isUnsortable ? readUnsorted : api.keys)(parameters, signal);
+    const answer = await api.keys(parameters, signal);
     for (const facts of answer.keys) byName.set(percentEncoded(facts.key), new Entry(facts, range));
     for (const name of answer.missing) found.missing.add(name);
     found.changes ??= answer.changes;
@@ -129,11 +125,6 @@ async function read({ isUnsortable = false, next = wanted.cursor }, signal) {
   const entries = [...byName.values()].slice(0, isOrdered ? pageLength : Infinity);
   if (isAtomic(range.db)) entries.sort((a, b) => compare(a.key, b.key));
   return { ...found, entries, next, hasMore: Boolean(next) || byName.size > entries.length, last: entries.at(-1)?.key };
-}
-
-async function readUnsorted(range, signal) {
-  const answer = await api.unsortedKeys({ ...range, prefix: storedKey(range.db, range.prefix) }, signal);
-  return { ...answer, keys: within(range, answer.keys) };
 }
 
 /** Gives stored keys their names in the database of a listing, and drops those of other databases. */
@@ -153,7 +144,7 @@ async function applyChanges(seconds, signal) {
     within(wanted, answer.changes).forEach(apply);
     page.changes = answer.cursor;
   } else {
-    const found = await read({}, signal);
+    const found = await read(signal);
     signal.throwIfAborted();
     page = found;
   }
@@ -198,7 +189,6 @@ function draw() {
   if (outcome.textContent !== text) report(outcome, text, "neutral");
   const absent = page.missing.size > 0 && format.subject([...page.missing], "has", "have");
   const notes = [
-    page.isUnsortable && unordered,
     absent && `${absent} not answered, and may have other keys.`,
     page.isPartial && fields.live.checked && "The list is live only for a prefix that your token may read in full.",
   ];
