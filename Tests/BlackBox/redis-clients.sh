@@ -11,7 +11,7 @@ require_packages redis-tools python3-venv php-cli php-redis nodejs node-redis &&
     require_python_package "$current" redis 'redis>=5' && require_python_package "$earlier" redis 'redis==4.6.0' || exit 1
 
 new_port
-start mapped --port "$port" --engine memory --resp-advertise proxy.example:6379
+start mapped --port "$port" --engine memory --redis-advertise proxy.example:6379
 says mapped '^ready ' 60
 redis-cli -p $((port + 2)) cluster nodes | grep -q ' proxy.example:6379@0 myself' || fail "the address is not advertised"
 "$current/bin/python" "$clients/overrun.py" $((port + 2)) >"$folder/overrun.log" 2>&1 &

@@ -27,7 +27,7 @@ refused "a port in use" "$first.*(in use|taken)|(in use|taken).*$first" --port "
 refused "an HTTP port in use" "port $first is in use.*--http-port" \
     --port "$port" --http-port "$first" --data-dir "$folder/other"
 refused "a Redis port in use" "port $first is in use.*--redis-port" \
-    --port "$port" --resp-port "$first" --data-dir "$folder/other"
+    --port "$port" --redis-port "$first" --data-dir "$folder/other"
 [[ ! -e $folder/other/identity ]] || fail "a start that was rejected for a port has created a cluster"
 refused "a data directory in use" "in use" --port "$port" --data-dir "$folder/first"
 : >"$folder/file"
@@ -88,10 +88,10 @@ for flag in --http-port --redis-port --http-port --redis-port; do
         [[ $log == *'waiting for a seed'* ]] && break
     done
     says late 'waiting for a seed' 20
-    start squatter --port "$((seed + 1))" --http-port 0 --resp-port 0 --engine memory --partitions 8
+    start squatter --port "$((seed + 1))" --http-port 0 --redis-port 0 --engine memory --partitions 8
     squatter_pid=$pid
     says squatter '^ready ' 30
-    start seed --port "$seed" --http-port 0 --resp-port 0 --engine memory --partitions 8
+    start seed --port "$seed" --http-port 0 --redis-port 0 --engine memory --partitions 8
     ends "$late_pid" 30
     ((status == 1)) && grep -q "is in use.*$flag" "$folder/late.log" ||
         fail "a node whose $flag was taken meanwhile ended with $status" "$folder/late.log"

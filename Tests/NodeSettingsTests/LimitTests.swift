@@ -29,11 +29,11 @@ import Testing
         Limit("advertise", accepted: ["a", "2001:db8::1"], rejected: hosts),
         Limit("port", accepted: ["1", "65533"], rejected: ports + ["0"]),
         Limit("http-port", accepted: ["0", "1", "65535"], rejected: ports),
-        Limit("resp-port", accepted: ["0", "1", "65535"], rejected: ports),
+        Limit("redis-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("redis-atomic-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("redis-sentinel-port", accepted: ["0", "1", "65535"], rejected: ports),
         Limit("redis-sentinel-name", accepted: ["m", name64], rejected: ["", name64 + "n", "a b"]),
-        Limit("resp-advertise", accepted: ["a:1", "[::1]:65535"], rejected: ["", "a", "a:0", "::1", ":1"]),
+        Limit("redis-advertise", accepted: ["a:1", "[::1]:65535"], rejected: ["", "a", "a:0", "::1", ":1"]),
         Limit(
             "seed", accepted: ["a", "a:1", "a:65535", "[::1]:1", "[::1]", "::1"],
             rejected: ["", ":1", "a:", "a:0", "a:65536", "[::1", "[::1]x", "[::1]:", "[a]:1", "a,b", "[]:1", "::1]:1"]),
@@ -236,12 +236,12 @@ import Testing
     @Test func `listeners do not share a port`() throws {
         #expect(
             refusal(["http-port": ["7402"]])
-                == "--http-port: http-port and resp-port are both 7402: choose different ports")
+                == "--http-port: http-port and redis-port are both 7402: choose different ports")
         #expect(
-            refusal(["resp-port": ["7400"]]) == "--resp-port: port and resp-port are both 7400: choose different ports")
+            refusal(["redis-port": ["7400"]]) == "--redis-port: port and redis-port are both 7400: choose different ports")
         #expect(refusal(["port": ["8080"], "http-port": ["8080"]])?.hasPrefix("--http-port: ") == true)
         #expect(refusal(["port": ["6378"], "http-port": ["6380"]])?.hasPrefix("--http-port: ") == true)
-        #expect(try load(["http-port": ["0"], "resp-port": ["0"]]).server.httpPort == 0)
+        #expect(try load(["http-port": ["0"], "redis-port": ["0"]]).server.httpPort == 0)
     }
 
     @Test func `with the highest base ports, the other ports must be set`() throws {
@@ -251,9 +251,9 @@ import Testing
         )
         #expect(
             refusal(variables: ["TOYSTORE_PORT": "65534"])
-                == "TOYSTORE_PORT: 65534 is too high for the default of resp-port, which is port + 2: use at most 65533, or set resp-port"
+                == "TOYSTORE_PORT: 65534 is too high for the default of redis-port, which is port + 2: use at most 65533, or set redis-port"
         )
-        #expect(try load(["port": ["65535"], "http-port": ["0"], "resp-port": ["6379"]]).server.respPort == 6379)
+        #expect(try load(["port": ["65535"], "http-port": ["0"], "redis-port": ["6379"]]).server.respPort == 6379)
     }
 
     @Test(arguments: ["0.0.0.0", "::", "0", "::0", "0:0:0:0:0:0:0:0"])

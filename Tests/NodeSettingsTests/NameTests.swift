@@ -14,7 +14,7 @@ struct NameTests {
     func `each name of a setting works in each source`(name: String, variable: String) throws {
         #expect(try load(flags: [name: ["6379"]]).server.respPort == 6379)
         #expect(try load(variables: [variable: "6379"]).server.respPort == 6379)
-        #expect(try load(file: "\(name): 6379").yaml.contains("\nresp-port: 6379\n"))
+        #expect(try load(file: "\(name): 6379").yaml.contains("\nredis-port: 6379\n"))
     }
 
     @Test func `a flag overrides the other name in the file`() throws {

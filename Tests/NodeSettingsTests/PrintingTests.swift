@@ -14,11 +14,11 @@ import Testing
                 advertise: "127.0.0.1"
                 port: 7400
                 http-port: 7401
-                resp-port: 7402
+                redis-port: 7402
                 # redis-atomic-port: none
                 # redis-sentinel-port: none
                 redis-sentinel-name: mymaster
-                # resp-advertise: none
+                # redis-advertise: none
                 seed: []
                 # expect: none
                 name: "127.0.0.1-7400"
@@ -63,7 +63,7 @@ import Testing
                 redis-atomic-time-limit: "1m"
                 invocation-ids: trust
                 table-shards: 64
-                disks-are-encrypted: "false"
+                disks-are-encrypted: "off"
                 allow-origin: []
                 allow-host: []
                 # event-loops: one fewer than the usable cores
@@ -86,11 +86,11 @@ import Testing
                 advertise: a.example
                 port: 8000
                 http-port: 80
-                resp-port: 0
+                redis-port: 0
                 redis-atomic-port: 6380
                 redis-sentinel-port: 26379
                 redis-sentinel-name: jobs
-                resp-advertise: "a.example:6379"
+                redis-advertise: "a.example:6379"
                 seed:
                   - "10.0.0.9:7400"
                 expect: 3
@@ -136,7 +136,7 @@ import Testing
                 redis-atomic-time-limit: "9s"
                 invocation-ids: ignore
                 table-shards: 4
-                disks-are-encrypted: "true"
+                disks-are-encrypted: "on"
                 allow-origin:
                   - "https://a.example"
                 allow-host:
@@ -173,7 +173,7 @@ import Testing
                 flags[sample.key] = [generator.chance(1, in: 2) ? sample.first : sample.second]
             }
             flags["http-port"] = ["0"]
-            flags["resp-port"] = ["0"]
+            flags["redis-port"] = ["0"]
             let configuration = try load(flags)
             #expect(try load(file: configuration.yaml) == configuration, "seed \(seed)")
         }

@@ -74,11 +74,11 @@ struct Sample: CustomTestStringConvertible, Sendable {
                 && $0.server.name == "127.0.0.1-8000"
         },
         Sample("http-port", "80", "0") { $0.server.httpPort == 80 && $0.server.respPort == 7402 },
-        Sample("resp-port", "0", "6379") { $0.server.respPort == 0 && $0.server.httpPort == 7401 },
+        Sample("redis-port", "0", "6379") { $0.server.respPort == 0 && $0.server.httpPort == 7401 },
         Sample("redis-atomic-port", "6380", "0") { $0.server.atomicRedisPort == 6380 },
         Sample("redis-sentinel-port", "26379", "0") { $0.server.sentinelPort == 26379 },
         Sample("redis-sentinel-name", "jobs", "mail") { $0.sentinelName == "jobs" },
-        Sample("resp-advertise", "a.example:6379", "b.example:1") {
+        Sample("redis-advertise", "a.example:6379", "b.example:1") {
             $0.advertisedRedisEndpoint == Endpoint(host: "a.example", port: 6379)
         },
         Sample("seed", "10.0.0.9", "10.0.0.8:7500") { $0.server.seeds == [Endpoint(host: "10.0.0.9", port: 7400)] },
@@ -125,7 +125,7 @@ struct Sample: CustomTestStringConvertible, Sendable {
         Sample("redis-atomic-time-limit", "9s", "2m") { $0.server.atomicTimeLimit == .seconds(9) },
         Sample("invocation-ids", "ignore", "trust") { $0.invocationIDs == .ignore },
         Sample("table-shards", "4", "256") { $0.server.tableShardCount == 4 },
-        Sample("disks-are-encrypted", "true", "false") { $0.server.disksAreEncrypted },
+        Sample("disks-are-encrypted", "on", "off") { $0.server.disksAreEncrypted },
         Sample("allow-origin", "https://a.example", "http://localhost:3000") {
             $0.allowedOrigins == ["https://a.example"]
         },

@@ -38,7 +38,7 @@ let goldenHelp = """
       --advertise <host>      The address at which other nodes reach this one. (default: the host)
       --port <port>           The base port: TCP for RPC, UDP for gossip. (default: 7400)
       --http-port <port>      The port of HTTP; 0 disables it. (default: port + 1)
-      --resp-port, --redis-port <port>
+      --redis-port, --resp-port <port>
                               The port of the Redis protocol; 0 disables it. (default: port + 2)
       --redis-atomic-port <port>
                               The port that is one standalone Redis, for job queues. (default: none)
@@ -46,7 +46,7 @@ let goldenHelp = """
                               The port of Redis Sentinel, for the atomic port. (default: none)
       --redis-sentinel-name <name>
                               The master's name at the Sentinel port. (default: mymaster)
-      --resp-advertise, --redis-advertise <host:port>
+      --redis-advertise, --resp-advertise <host:port>
                               The only address that clients of Redis Cluster are given, behind a port
                               mapping or a proxy. (default: none)
       --seed <host[:port]>    A member of the cluster to join; may be repeated. Without one, the node
@@ -162,7 +162,7 @@ let goldenHelp = """
                               (default: 64)
       --disks-are-encrypted <on|off>
                               Declares that you have encrypted the data's disk, so that tables may ask
-                              for encryption. (default: false)
+                              for encryption. (default: off)
       --allow-origin <url>    An origin whose web pages may use the node, such as https://example.org;
                               may be repeated.
       --allow-host <name>     Another host name by which HTTP requests may address the node; may be

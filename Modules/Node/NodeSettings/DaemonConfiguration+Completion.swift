@@ -11,7 +11,7 @@ extension DaemonConfiguration {
         if server.httpPort == nil {
             server.httpPort = try checked(default: server.httpPort(withPort: server.port), of: "http-port", given)
         }
-        if server.respPort == nil { server.respPort = try checked(default: server.port + 2, of: "resp-port", given) }
+        if server.respPort == nil { server.respPort = try checked(default: server.port + 2, of: "redis-port", given) }
         server.advertisedHost = server.reachableHost
         server.name = server.nodeName(atPort: server.port)
         server.dataDirectory = server.directory
@@ -157,7 +157,7 @@ extension DaemonConfiguration {
 
     private func checkPorts(_ given: GivenSettings) throws(ConfigurationFailure) {
         let ports = [
-            ("port", server.port), ("http-port", server.httpPort ?? 0), ("resp-port", server.respPort ?? 0),
+            ("port", server.port), ("http-port", server.httpPort ?? 0), ("redis-port", server.respPort ?? 0),
             ("redis-atomic-port", server.atomicRedisPort ?? 0), ("redis-sentinel-port", server.sentinelPort ?? 0),
         ]
         for (index, (key, port)) in ports.enumerated() where port != 0 {

@@ -31,9 +31,9 @@ extension DaemonConfiguration: Configurable {
                 "http-port", \.server.httpPort, .port(from: 0), default: "port + 1",
                 "The port of HTTP; 0 disables it."),
             Setting(
-                "resp-port", \.server.respPort, .port(from: 0), default: "port + 2",
+                "redis-port", \.server.respPort, .port(from: 0), default: "port + 2",
                 "The port of the Redis protocol; 0 disables it."
-            ).renamed(to: "redis-port"),
+            ).alsoNamed("resp-port"),
             Setting(
                 "redis-atomic-port", \.server.atomicRedisPort, .port(from: 0), default: "none",
                 "The port that is one standalone Redis, for job queues."),
@@ -44,9 +44,9 @@ extension DaemonConfiguration: Configurable {
                 "redis-sentinel-name", \.sentinelName, .name(ofByteCount: 1...Member.nameByteLimit),
                 "The master's name at the Sentinel port."),
             Setting(
-                "resp-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
+                "redis-advertise", \.advertisedRedisEndpoint, .hostAndPort, default: "none",
                 "The only address that clients of Redis Cluster are given, behind a port mapping or a proxy."
-            ).renamed(to: "redis-advertise"),
+            ).alsoNamed("resp-advertise"),
             Setting(
                 "seed", each: \.server.seeds, .endpoint, plural: "seeds",
                 "A member of the cluster to join; may be repeated. Without one, the node creates a cluster."),

@@ -17,8 +17,6 @@ package struct Setting<Configuration: Configurable>: Sendable {
     /// Whether the setting may be given several times, and then has several values.
     package let isRepeatable: Bool
 
-    /// The usual name, if it is not the key. A printed configuration has the key, so that earlier releases read it.
-    private var laterName: String?
     private var aliases: [String] = []
     /// Whether its flag has no value, and stands for `on`.
     package private(set) var isSwitch: Bool = false
@@ -132,14 +130,7 @@ extension Setting {
     package var variable: String { SettingVariable.variable(of: key) }
 
     /// The names by which the setting can be given, the usual one first.
-    package var names: [String] { (laterName.map { [$0] } ?? []) + [key] + aliases }
-
-    /// Returns the setting with a new usual name. The key remains valid.
-    func renamed(to name: String) -> Setting {
-        var setting = self
-        setting.laterName = name
-        return setting
-    }
+    package var names: [String] { [key] + aliases }
 
     /// Returns the setting with a further name.
     func alsoNamed(_ alias: String) -> Setting {

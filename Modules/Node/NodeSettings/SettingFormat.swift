@@ -103,10 +103,10 @@ extension SettingFormat<Bool> {
         valueName: "on|off", allowed: "on, off", completion: .words(["on", "off"]),
         parse: { $0 == "on" ? true : $0 == "off" ? false : nil }, print: { $0 ? "on" : "off" })
 
-    /// A switch that earlier releases know only as `true` or `false`, and that is therefore printed so.
+    /// `on` or `off`, or the same as `true` or `false`.
     static let trueOrFalse: SettingFormat = SettingFormat(
         valueName: "on|off", allowed: "on, off, true, false", completion: .words(["on", "off"]),
-        parse: { onOrOff.parse($0) ?? Bool($0) }, print: { String($0) })
+        parse: { onOrOff.parse($0) ?? Bool($0) }, print: onOrOff.print)
 }
 
 extension SettingFormat where Value: CaseIterable & RawRepresentable<String> & SendableMetatype {
