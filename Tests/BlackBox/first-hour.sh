@@ -7,7 +7,7 @@
 here=$(dirname "${BASH_SOURCE[0]}")
 # shellcheck source=tools/lib/install.sh
 source "$here/../../tools/lib/install.sh"
-require_packages curl jq python3 redis-tools || exit 1
+require_packages curl jq nodejs python3 python3-requests redis-tools || exit 1
 bash -c 'source "$0" && require_aws_clients' "$here/lib/tables.sh" || exit 1
 # shellcheck source=Tests/BlackBox/lib/namespace.sh
 source "$here/lib/namespace.sh"

@@ -171,4 +171,12 @@ new_cluster 3
 typed 0 'restore PLACE'
 recovered "a new cluster has the archive's latest point"
 
+# huge-key.sh has siblings of that size.
+succeeds "$toystore" put cart/7 sibling --context none
+typed 0 'export --prefix cart/7 cart.jsonl'
+[[ $(jq 'select(.key == "cart/7") | .values | length' cart.jsonl) == 2 ]] || fail "the export lacks a sibling" cart.jsonl
+typed 0 'put cart/7 VALUE'
+sed -i 's|^cart/7: .*|cart/7: VALUE|' expected
+recovered "the siblings of a key are saved and replaced"
+
 [[ ! -s untyped ]] || fail "these commands of the guide were not typed" untyped

@@ -70,6 +70,7 @@ stop_node 6
 
 serve 7
 at 7 background follower "$toystore" restore archive --follow
-eventually holds ".standby.point >= $point" at 7 "$toystore" status --check
+# The key `large` is above the size at which the check fails.
+eventually holds ".standby.point >= $point" at 7 "$toystore" status --check --ignore size
 at 7 succeeds "$toystore" promote
 is_whole "a standby" 7

@@ -77,7 +77,8 @@ for port in 7402 7403; do
     prints '[3,"da39"]' near redis-cli -p "$port" eval 'return cjson.encode{bit.bor(1, 2), redis.sha1hex(""):sub(1, 4)}' 0
 done
 prints $'127.0.0.1\n7403' near redis-cli -p 7404 sentinel get-master-addr-by-name mymaster
-prints "$earlier_settings" on 2 cat /etc/toystore-node.env
+# An upgrade changes only the line with the empty secret, which the node would refuse.
+prints "${earlier_settings/$'\nTOYSTORE_SECRET_FILE=\n'/$'\nTOYSTORE_SECRET_FILE=none\n'}" on 2 cat /etc/toystore-node.env
 prints '' nsenter --net --target "${inits[2]}" ss -Hlnt sport 7404
 near ss -Hlntu | grep -v ' 127\.0\.0\.1:' && fail "the node listens beyond the loopback address"
 prints toystore on 1 stat -c %U "/proc/$(node_pid)"
