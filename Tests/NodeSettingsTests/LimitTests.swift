@@ -238,7 +238,8 @@ import Testing
             refusal(["http-port": ["7402"]])
                 == "--http-port: http-port and redis-port are both 7402: choose different ports")
         #expect(
-            refusal(["redis-port": ["7400"]]) == "--redis-port: port and redis-port are both 7400: choose different ports")
+            refusal(["redis-port": ["7400"]])
+                == "--redis-port: port and redis-port are both 7400: choose different ports")
         #expect(refusal(["port": ["8080"], "http-port": ["8080"]])?.hasPrefix("--http-port: ") == true)
         #expect(refusal(["port": ["6378"], "http-port": ["6380"]])?.hasPrefix("--http-port: ") == true)
         #expect(try load(["http-port": ["0"], "redis-port": ["0"]]).server.httpPort == 0)

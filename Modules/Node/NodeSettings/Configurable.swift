@@ -77,8 +77,10 @@ extension Configurable {
         where SettingVariable.isSetting(variable) && !text.isEmpty {
             let origin = SettingOrigin.variable(variable)
             if let service = SettingVariable.service(of: variable, text) {
-                // A new service beside the node must not stop its next start, unless it hides a setting.
-                guard settings.contains(where: { $0.variable == service + "_PORT" }) else { continue }
+                // A new service beside the node must not stop its next start, unless it hides a setting. For one
+                // with two names, only the second counts, because `toystore-redis` is a likely name of a service.
+                guard settings.contains(where: { $0.names.last.map(SettingVariable.variable) == service + "_PORT" })
+                else { continue }
                 throw ConfigurationFailure(origin: origin, problem: .injected)
             }
             guard let setting = settings.first(where: { $0.names.map(SettingVariable.variable).contains(variable) })
