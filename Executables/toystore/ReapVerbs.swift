@@ -94,9 +94,11 @@ struct Quarantine: Verb {
     /// Requests a page, and prints a line for each of its keys.
     private func show(_ request: QuarantineRequest, on console: Console) async throws(CommandFailure) -> QuarantinePage
     {
-        let json = try await cluster.withClient(on: console, to: "read the quarantine") {
-            (client) async throws(ClientFailure) in
-            try await client.quarantine(ByteBuffer(string: request.json))
+        let purpose: String = restore ? "restore from the quarantine" : "read the quarantine"
+        let json = try await cluster.withClient(on: console, to: purpose) { (client) async throws(ClientFailure) in
+            // A page can have large keys, and the node answers when it has written all of them.
+            try await client.quarantine(
+                ByteBuffer(string: request.json), timeout: cluster.timeout ?? MemberLinks.standardTimeout)
         }
         let page = try NodeJSON.decode(QuarantinePage.self, from: json)
         let lines = page.keys.map { entry in

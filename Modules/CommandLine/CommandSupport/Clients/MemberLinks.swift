@@ -10,7 +10,7 @@ import Synchronization
 /// has answered at `--node` use the addresses that they advertise.
 package final class MemberLinks: Sendable {
     /// The time limit of a request without `--timeout`. It includes syncs of a busy disk.
-    static let standardTimeout = Duration.seconds(30)
+    package static let standardTimeout: Duration = .seconds(30)
 
     /// The client of the nodes that `--node` names.
     package let contact: ToystoreClient
