@@ -1,7 +1,6 @@
 """The checks of listings, links and live updates. Each gets a new page, at the view of keys."""
 
 import json
-import re
 from base64 import b64encode
 from urllib.request import Request, urlopen
 
