@@ -99,7 +99,9 @@ let package = Package(
         library("Coordinator"), library("Causality"), library("StateMachines"), library("GossipNetwork"),
         library("AsyncCoordinator"), library("PosixDisk"), library("VirtualDisk"),
         // For applications
-        library("ClusterClient"), library("Toystore"), library("ToystoreHummingbird"), library("ToystoreSessions"),
+        library("ClusterClient"), library("ToystoreHummingbird"), library("ToystoreSessions"),
+        // SwiftPM applies a user's `moduleAliases` only to the targets of products, and to their direct dependencies.
+        .library(name: "Toystore", targets: ["Toystore", "NodeRuntime"]),
         // For tests of other systems
         library("Teardown"),
         .executable(name: "toystore-node", targets: ["toystore-node"]),
