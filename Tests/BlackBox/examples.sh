@@ -15,7 +15,7 @@ files() {
 }
 mapfile -t documents < <(files '*.md')
 
-products=$(grep -oP 'library\("\K\w+' Package.swift)
+products=$(grep -oP 'library\((name: )?"\K\w+' Package.swift)
 user_docs="^\./(README\.md|Modules/(Guides/|Adapters/README\.md|.*/(${products//$'\n'/|})\.docc/))"
 mapfile -t tests < <(find Tests/*ExamplesTests Modules/Adapters/Tests -name '*.swift')
 
