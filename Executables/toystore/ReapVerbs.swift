@@ -96,9 +96,10 @@ struct Quarantine: Verb {
     {
         let purpose: String = restore ? "restore from the quarantine" : "read the quarantine"
         let json = try await cluster.withClient(on: console, to: purpose) { (client) async throws(ClientFailure) in
-            // A page can have large keys, and the node answers when it has written all of them.
+            // A page can have large keys, and the node answers a restore when it has written all of them.
             try await client.quarantine(
-                ByteBuffer(string: request.json), timeout: cluster.timeout ?? MemberLinks.standardTimeout)
+                ByteBuffer(string: request.json),
+                timeout: cluster.timeout ?? (restore ? MemberLinks.standardTimeout : nil))
         }
         let page = try NodeJSON.decode(QuarantinePage.self, from: json)
         let lines = page.keys.map { entry in
