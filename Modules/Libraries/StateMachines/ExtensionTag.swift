@@ -11,6 +11,10 @@
     /// The byte that identifies the field.
     @usableFromInline package let rawValue: UInt8
 
+    /// The bytes that a field takes besides its content.
+    @inlinable
+    package static var overhead: Int { 3 }
+
     /// Creates the tag with this byte.
     @inlinable
     package init(rawValue: UInt8) {
@@ -23,7 +27,7 @@ extension ByteBuffer {
     /// than 65,535 bytes.
     package mutating func writeExtension(_ tag: ExtensionTag, _ body: (inout ByteBuffer) -> Void) {
         let start = writerIndex
-        writeFields(byteLimit: 3) { writer in
+        writeFields(byteLimit: ExtensionTag.overhead) { writer in
             writer.writeInteger(tag.rawValue)
             writer.writeInteger(UInt16(0))
         }
@@ -44,14 +48,48 @@ extension ByteBuffer {
             (_, _) throws(DecodingFailure) in
         }
     ) throws(DecodingFailure) {
+        guard readableBytes > 0 else { return }
+        try decodeFields { (reader) throws(DecodingFailure) in
+            try reader.decodeExtensions(message()) { (tag, reader) throws(DecodingFailure) in
+                var field: ByteBuffer =
+                    reader.buffer.getSlice(at: reader.buffer.readerIndex + reader.offset, length: reader.readableBytes)
+                    ?? ByteBuffer()
+                try read(tag, &field)
+                reader.offset += reader.readableBytes - field.readableBytes
+            }
+        }
+    }
+}
+
+extension FieldWriter {
+    /// Writes an extension field of less than 64 KiB, which must come after those with lower tags.
+    @inlinable @inline(__always)
+    package mutating func writeExtension(_ tag: ExtensionTag, _ body: (inout FieldWriter) -> Void) {
+        writeInteger(tag.rawValue)
+        writeWithLength(body)
+    }
+}
+
+extension FieldReader {
+    /// Reads all extension fields up to the end. `read` has to read either all of a field or nothing.
+    @inlinable @inline(__always)
+    package mutating func decodeExtensions(
+        _ message: @autoclosure () -> String,
+        _ read: (_ tag: ExtensionTag, _ field: inout FieldReader) throws(DecodingFailure) -> Void
+    ) throws(DecodingFailure) {
         var last: UInt8 = 0
         while readableBytes > 0 {
-            guard let (tag, byteCount) = readMultipleIntegers(as: (UInt8, UInt16).self), tag > last,
-                var field = readSlice(length: Int(byteCount))
-            else { throw .invalid(message()) }
+            guard readableBytes >= ExtensionTag.overhead else { throw .invalid(message()) }
+            let tag: UInt8 = try decodeInteger(message())
+            let byteCount: Int = Int(try decodeInteger(as: UInt16.self, message()))
+            guard tag > last, byteCount <= readableBytes else { throw .invalid(message()) }
             last = tag
-            try read(ExtensionTag(rawValue: tag), &field)
-            guard field.readableBytes == 0 || field.readableBytes == Int(byteCount) else { throw .invalid(message()) }
+            let start: Int = offset
+            try decodePart(of: byteCount, message()) { (field) throws(DecodingFailure) in
+                try read(ExtensionTag(rawValue: tag), &field)
+            }
+            guard offset == start || offset == start + byteCount else { throw .invalid(message()) }
+            offset = start + byteCount
         }
     }
 }

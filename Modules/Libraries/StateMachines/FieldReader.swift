@@ -6,8 +6,8 @@
 @frozen
 @usableFromInline package struct FieldReader: ~Copyable {
     @usableFromInline let buffer: ByteBuffer
-    /// The buffer's readable bytes.
-    @usableFromInline let bytes: UnsafeRawBufferPointer
+    /// The buffer's readable bytes, up to the end of the part that is being read.
+    @usableFromInline var bytes: UnsafeRawBufferPointer
     /// The number of bytes that have been read.
     @usableFromInline var offset = 0
 
@@ -119,6 +119,19 @@
         let low = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: offset &+ 8, as: UInt64.self))
         offset &+= NodeID.byteCount
         return NodeID(high: high, low: low)
+    }
+
+    /// Has `body` read from the next `byteCount` bytes, as if nothing followed them.
+    @inlinable @inline(__always)
+    package mutating func decodePart<Value>(
+        of byteCount: Int, _ field: @autoclosure () -> String,
+        _ body: (inout FieldReader) throws(DecodingFailure) -> Value
+    ) throws(DecodingFailure) -> Value {
+        guard byteCount >= 0, byteCount <= readableBytes else { throw .truncated(field()) }
+        let whole: UnsafeRawBufferPointer = bytes
+        bytes = UnsafeRawBufferPointer(rebasing: whole[..<(offset &+ byteCount)])
+        defer { bytes = whole }
+        return try body(&self)
     }
 
     /// Throws if bytes follow the end of a message, so that every message has exactly one encoding.

@@ -100,6 +100,14 @@
         }
     }
 
+    /// Has `body` write less than 64 KiB, and puts their length before them in two bytes.
+    @inlinable @inline(__always)
+    package mutating func writeWithLength(_ body: (inout FieldWriter) -> Void) {
+        let offset: Int = claim(2)
+        body(&self)
+        setInteger(UInt16(written - offset - 2), at: offset)
+    }
+
     /// Overwrites bytes that were written before with a big-endian integer.
     @inlinable
     package mutating func setInteger<Value: FixedWidthInteger>(_ value: Value, at offset: Int) {

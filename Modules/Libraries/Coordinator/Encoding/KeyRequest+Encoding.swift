@@ -40,13 +40,15 @@ extension KeyRequest {
     package init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
             guard let tag = Tag(rawValue: try reader.decodeInteger("request")) else { throw .invalid("request") }
-            switch tag {
-            case .get: return .get(try GetRequest(decoding: &reader))
-            case .put: return KeyRequest(writing: try WriteRequest(decoding: &reader))
+            let request: KeyRequest =
+                switch tag {
+                case .get: .get(try GetRequest(decoding: &reader))
+                case .put: KeyRequest(writing: try WriteRequest(decoding: &reader))
+                }
+            try reader.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
+                if tag == .trace { trace = try TraceCarrier(decoding: &field) }
             }
-        }
-        try buffer.decodeExtensions("request") { (tag, field) throws(DecodingFailure) in
-            if tag == .trace { trace = try TraceCarrier(decoding: &field) }
+            return request
         }
     }
 }

@@ -21,59 +21,96 @@ extension PeerRequest {
         case write, fallback, repair, coordinate, coordinateWithLease, time
     }
 
-    /// Writes the request, without allocations other than the buffer's.
-    package func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, trace: nil) }
+    /// The extension fields of a request.
+    private struct Fields {
+        var generation: ReapGeneration = .first
+        var asksForUnseen: Bool = false
+        var knownHash: UInt64?
+        var origin: NodeID?
 
-    /// Writes the request with a trace context. The fields have to be in the order of their tags.
-    package func encode(into buffer: inout ByteBuffer, trace: TraceCarrier?) {
-        encodeUpToTrace(into: &buffer)
-        trace?.encodeField(into: &buffer)
-        if case .read(_, _, _, let hash?) = self { buffer.writeExtension(.knownHash) { $0.writeInteger(hash) } }
-        if case .coordinate(.atomic(let command), _, _) = self, let origin = command.origin {
-            buffer.writeExtension(.origin) { $0.writeNodeID(origin) }
+        init(decoding reader: inout FieldReader, hasGeneration: Bool, trace: inout TraceCarrier?)
+            throws(DecodingFailure)
+        {
+            try reader.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
+                if tag == .knownHash {
+                    knownHash = try field.decodeInteger(as: UInt64.self, "hash of a copy")
+                } else if tag == .asksForUnseen {
+                    asksForUnseen = true
+                } else if tag == .generation, hasGeneration {
+                    generation = try ReapGeneration(decoding: &field)
+                } else if tag == .origin {
+                    origin = try field.decodeNodeID("origin")
+                } else if tag == .trace {
+                    trace = try TraceCarrier(decoding: &field)
+                }
+            }
         }
     }
 
-    private func encodeUpToTrace(into buffer: inout ByteBuffer) {
+    /// The most that a request takes besides its key, its object or write, and its trace context.
+    private static let overhead: Int =
+        1 + PlacementView.byteCount + WriteLease.byteCount + ByteBuffer.varintByteLimit
+        + ReapGeneration.fieldByteLimit + ExtensionTag.overhead + NodeID.byteCount
+
+    /// An upper bound for the size of the request without a trace context.
+    package var encodedByteLimit: Int {
         switch self {
-        case .read(let key, let view, let generation, _):
-            let limit = 1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes)
-            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit + 11) { writer in
-                writer.writeInteger(Tag.read.rawValue)
-                view.encode(into: &writer)
-                writer.writePrefixed(key)
-            }
-            generation.encodeField(into: &buffer)
+        case .read(let key, _, _, _): Self.overhead + key.readableBytes
+        case .store(let key, let object, _, _): Self.overhead + key.readableBytes + object.encodedByteLimit
+        case .coordinate(let request, _, _): Self.overhead + request.encodedByteLimit
+        case .time: 1
+        }
+    }
+
+    /// Writes the request, without allocations other than the buffer's.
+    package func encode(into buffer: inout ByteBuffer) { encode(into: &buffer, trace: nil) }
+
+    /// Writes the request with a trace context.
+    package func encode(into buffer: inout ByteBuffer, trace: TraceCarrier?) {
+        buffer.writeFields(byteLimit: encodedByteLimit + (trace?.fieldByteLimit ?? 0)) {
+            encode(into: &$0, trace: trace)
+        }
+    }
+
+    /// Writes the request as part of a larger structure. The fields have to be in the order of their tags.
+    package func encode(into writer: inout FieldWriter, trace: TraceCarrier?) {
+        switch self {
+        case .read(let key, let view, let generation, let knownHash):
+            writer.writeInteger(Tag.read.rawValue)
+            view.encode(into: &writer)
+            writer.writePrefixed(key)
+            generation.encodeField(into: &writer)
+            trace?.encodeField(into: &writer)
+            if let knownHash { writer.writeExtension(.knownHash) { $0.writeInteger(knownHash) } }
         case .store(let key, let object, let purpose, let generation):
-            let limit =
-                1 + PlacementView.byteCount + ByteBuffer.prefixedByteLimit(key.readableBytes) + object.encodedByteLimit
-            buffer.writeFields(byteLimit: limit + ReapGeneration.fieldByteLimit + 3) { writer in
-                switch purpose {
-                case .write(let view):
-                    writer.writeInteger(Tag.write.rawValue)
-                    view.encode(into: &writer)
-                case .fallback:
-                    writer.writeInteger(Tag.fallback.rawValue)
-                case .repair:
-                    writer.writeInteger(Tag.repair.rawValue)
-                }
-                writer.writePrefixed(key)
-                object.encode(into: &writer)
-            }
-            generation.encodeField(into: &buffer)
-            if case .write(let view) = purpose, view.asksForUnseen { buffer.writeExtension(.asksForUnseen) { _ in } }
-        case .time:
-            buffer.writeFields(byteLimit: 1) { $0.writeInteger(Tag.time.rawValue) }
-        case .coordinate(let request, let view, let lease):
-            let limit = 1 + PlacementView.byteCount + WriteLease.byteCount + request.encodedByteLimit
-            buffer.writeFields(byteLimit: limit) { writer in
-                writer.writeInteger((lease == nil ? Tag.coordinate : .coordinateWithLease).rawValue)
+            switch purpose {
+            case .write(let view):
+                writer.writeInteger(Tag.write.rawValue)
                 view.encode(into: &writer)
-                if let lease {
-                    lease.start.encode(into: &writer)
-                    writer.writeInteger(lease.duration)
-                }
-                request.encode(into: &writer)
+            case .fallback:
+                writer.writeInteger(Tag.fallback.rawValue)
+            case .repair:
+                writer.writeInteger(Tag.repair.rawValue)
+            }
+            writer.writePrefixed(key)
+            object.encode(into: &writer)
+            generation.encodeField(into: &writer)
+            if case .write(let view) = purpose, view.asksForUnseen { writer.writeExtension(.asksForUnseen) { _ in } }
+            trace?.encodeField(into: &writer)
+        case .time:
+            writer.writeInteger(Tag.time.rawValue)
+            trace?.encodeField(into: &writer)
+        case .coordinate(let request, let view, let lease):
+            writer.writeInteger((lease == nil ? Tag.coordinate : .coordinateWithLease).rawValue)
+            view.encode(into: &writer)
+            if let lease {
+                lease.start.encode(into: &writer)
+                writer.writeInteger(lease.duration)
+            }
+            request.encode(into: &writer)
+            trace?.encodeField(into: &writer)
+            if case .atomic(let command) = request, let origin = command.origin {
+                writer.writeExtension(.origin) { $0.writeNodeID(origin) }
             }
         }
     }
@@ -87,73 +124,48 @@ extension PeerRequest {
     /// Decodes a request like ``init(decoding:)``, and sets `trace` if the request has a trace context.
     package init(decoding buffer: inout ByteBuffer, trace: inout TraceCarrier?) throws(DecodingFailure) {
         self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            try PeerRequest(decoding: &reader)
-        }
-        guard buffer.readableBytes > 0 else { return }
-        let hasGeneration: Bool =
-            switch self {
-            case .read, .store: true
-            case .coordinate, .time: false
-            }
-        var (generation, asksForUnseen): (ReapGeneration, Bool) = (.first, false)
-        var (knownHash, origin): (UInt64?, NodeID?)
-        try buffer.decodeExtensions("replica request") { (tag, field) throws(DecodingFailure) in
-            if tag == .trace { trace = try TraceCarrier(decoding: &field) }
-            if tag == .asksForUnseen { asksForUnseen = true }
-            if tag == .knownHash { knownHash = try field.decodeInteger(as: UInt64.self, "hash of a copy") }
-            if tag == .origin { origin = try field.decodeNodeID("origin") }
-            if tag == .generation, hasGeneration { generation = try ReapGeneration(decoding: &field) }
-        }
-        switch self {
-        case .read(let key, let view, _, _):
-            self = .read(key: key, view: view, generation: generation, knownHash: knownHash)
-        case .store(let key, let object, var purpose, _):
-            if case .write(var view) = purpose {
-                view.asksForUnseen = asksForUnseen
-                purpose = .write(view)
-            }
-            self = .store(key: key, object: object, purpose: purpose, generation: generation)
-        case .coordinate(.atomic(var command), let view, let lease):
-            command.origin = origin
-            self = .coordinate(.atomic(command), view: view, lease: lease)
-        case .coordinate, .time:
-            break
+            try PeerRequest(decoding: &reader, trace: &trace)
         }
     }
 
-    private init(decoding reader: inout FieldReader) throws(DecodingFailure) {
+    /// Decodes a request that takes all bytes which the reader has left.
+    package init(decoding reader: inout FieldReader, trace: inout TraceCarrier?) throws(DecodingFailure) {
         guard let tag = Tag(rawValue: try reader.decodeInteger("replica request")) else {
             throw .invalid("replica request")
         }
         switch tag {
         case .read:
-            let view = try PlacementView(decoding: &reader)
-            self = .read(key: try reader.decodeKey(), view: view)
-        case .write:
-            let view = try PlacementView(decoding: &reader)
-            self = try Self.store(decoding: &reader, purpose: .write(view))
-        case .fallback:
-            self = try Self.store(decoding: &reader, purpose: .fallback)
-        case .repair:
-            self = try Self.store(decoding: &reader, purpose: .repair)
-        case .coordinate:
-            let view = try PlacementView(decoding: &reader)
-            self = .coordinate(try WriteRequest(decoding: &reader), view: view, lease: nil)
-        case .coordinateWithLease:
-            let view = try PlacementView(decoding: &reader)
-            let start = try NodeTime(decoding: &reader)
-            let lease = WriteLease(start: start, duration: try reader.decodeInteger("duration of a lease"))
-            self = .coordinate(try WriteRequest(decoding: &reader), view: view, lease: lease)
+            let (view, key): (PlacementView, ByteBuffer) = (
+                try PlacementView(decoding: &reader), try reader.decodeKey()
+            )
+            let fields: Fields = try Fields(decoding: &reader, hasGeneration: true, trace: &trace)
+            self = .read(key: key, view: view, generation: fields.generation, knownHash: fields.knownHash)
+        case .write, .fallback, .repair:
+            var view: PlacementView? = tag == .write ? try PlacementView(decoding: &reader) : nil
+            let (key, object): (ByteBuffer, Object) = (try reader.decodeKey(), try Object(decoding: &reader))
+            let fields: Fields = try Fields(decoding: &reader, hasGeneration: true, trace: &trace)
+            view?.asksForUnseen = fields.asksForUnseen
+            let purpose: StorePurpose = view.map { .write($0) } ?? (tag == .fallback ? .fallback : .repair)
+            self = .store(key: key, object: object, purpose: purpose, generation: fields.generation)
+        case .coordinate, .coordinateWithLease:
+            let view: PlacementView = try PlacementView(decoding: &reader)
+            var lease: WriteLease?
+            if tag == .coordinateWithLease {
+                let start: NodeTime = try NodeTime(decoding: &reader)
+                lease = WriteLease(start: start, duration: try reader.decodeInteger("duration of a lease"))
+            }
+            var request: WriteRequest = try WriteRequest(decoding: &reader)
+            if let origin = try Fields(decoding: &reader, hasGeneration: false, trace: &trace).origin,
+                case .atomic(var command) = request
+            {
+                command.origin = origin
+                request = .atomic(command)
+            }
+            self = .coordinate(request, view: view, lease: lease)
         case .time:
+            _ = try Fields(decoding: &reader, hasGeneration: false, trace: &trace)
             self = .time
         }
-    }
-
-    private static func store(
-        decoding reader: inout FieldReader, purpose: StorePurpose
-    ) throws(DecodingFailure) -> PeerRequest {
-        let key = try reader.decodeKey()
-        return .store(key: key, object: try Object(decoding: &reader), purpose: purpose)
     }
 }
 

@@ -38,30 +38,32 @@ package struct TraceCarrier: Hashable, Sendable {
 
     /// Appends the extension field to an encoded request. The receiver must be one that reads extension fields.
     package func encodeField(into buffer: inout ByteBuffer) {
-        let byteLimit = fields.reduce(ByteBuffer.varintByteLimit) {
+        buffer.writeFields(byteLimit: fieldByteLimit) { encodeField(into: &$0) }
+    }
+
+    /// An upper bound for the size of the extension field.
+    var fieldByteLimit: Int {
+        fields.reduce(ExtensionTag.overhead + ByteBuffer.varintByteLimit) {
             $0 + ByteBuffer.prefixedByteLimit($1.name.utf8.count) + ByteBuffer.prefixedByteLimit($1.value.utf8.count)
         }
-        buffer.writeExtension(.trace) { buffer in
-            buffer.writeFields(byteLimit: byteLimit) { writer in
-                writer.writeVarint(UInt64(fields.count))
-                for field in fields {
-                    writer.writePrefixed(field.name)
-                    writer.writePrefixed(field.value)
-                }
+    }
+
+    func encodeField(into writer: inout FieldWriter) {
+        writer.writeExtension(.trace) { writer in
+            writer.writeVarint(UInt64(fields.count))
+            for field in fields {
+                writer.writePrefixed(field.name)
+                writer.writePrefixed(field.value)
             }
         }
     }
 
     /// Decodes the content of the extension field.
-    init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
-        self = try buffer.decodeFields { (reader) throws(DecodingFailure) in
-            var carrier = TraceCarrier()
-            for _ in 0..<(try reader.decodeCount(limit: Self.fieldLimit, "trace context")) {
-                let name = try reader.decodePrefixedString(limit: Self.textByteLimit, "trace context")
-                guard carrier[name] == nil else { throw .invalid("trace context") }
-                carrier[name] = try reader.decodePrefixedString(limit: Self.textByteLimit, "trace context")
-            }
-            return carrier
+    init(decoding reader: inout FieldReader) throws(DecodingFailure) {
+        for _ in 0..<(try reader.decodeCount(limit: Self.fieldLimit, "trace context")) {
+            let name = try reader.decodePrefixedString(limit: Self.textByteLimit, "trace context")
+            guard self[name] == nil else { throw .invalid("trace context") }
+            self[name] = try reader.decodePrefixedString(limit: Self.textByteLimit, "trace context")
         }
     }
 }

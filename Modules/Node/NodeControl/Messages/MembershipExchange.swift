@@ -49,7 +49,7 @@ package struct MembershipExchange: Hashable, Sendable {
         if clock != 0 || commonTime != 0 {
             buffer.writeExtension(.clocks) { $0.writeMultipleIntegers(clock, commonTime) }
         }
-        generation.encodeField(into: &buffer)
+        buffer.writeFields(byteLimit: ReapGeneration.fieldByteLimit) { generation.encodeField(into: &$0) }
         if isCatchingUp { buffer.writeExtension(.catchingUp) { _ in } }
         if let vitals { buffer.writeExtension(.vitals) { vitals.encode(into: &$0) } }
         if let evictionSeconds { buffer.writeExtension(.evictAfter) { $0.writeInteger(evictionSeconds) } }
