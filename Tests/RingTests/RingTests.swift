@@ -22,6 +22,18 @@ import Testing
         #expect(isEveryMemberListed)
     }
 
+    @Test(arguments: [0, 1, 3, 5, 40])
+    func `the distinct partitions and those of each member follow from the replicas`(count: Int) {
+        let ring = HashRing(Membership(makeMembers(count, seed: 3)), configuration: .standard)
+        var seen: Set<[MemberIndex]> = []
+        #expect(
+            ring.distinctPartitions == ring.partitions.filter { seen.insert(Array(ring.replicas(of: $0))).inserted })
+        for member in 0..<MemberIndex(count) {
+            let expected = ring.partitions.filter { ring.replicas(of: $0).contains(member) }
+            #expect(Array(ring.partitions(replicatedBy: member)) == expected)
+        }
+    }
+
     @Test("The ring is a function of the membership: the order of arrival does not matter")
     func orderOfArrival() {
         var generator = SeededGenerator(seed: 11)

@@ -19,7 +19,7 @@ public final class HashRing: Sendable {
     package let lostPartitions: PartitionSet?
     package let siteLayout: SiteLayout
 
-    @usableFromInline let replicaSets: [ReplicaSet]
+    @usableFromInline let replicaSets: ReplicaSets
     /// The division of the tokens into partitions.
     public let tokenSpace: TokenSpace
     let candidates: Candidates
@@ -79,6 +79,12 @@ public final class HashRing: Sendable {
         return index < replicaSets.count ? replicaSets[index] : .empty
     }
 
+    /// The partitions whose owners and holders no earlier partition has, in ascending order.
+    package var distinctPartitions: [PartitionID] { replicaSets.firstPartitions }
+
+    /// Returns the partitions that a member owns or holds. O(1).
+    package func partitions(replicatedBy member: MemberIndex) -> PartitionSet { replicaSets.byMember[Int(member)] }
+
     /// Returns the tokens of a partition.
     public func tokens(of partition: PartitionID) -> ClosedRange<UInt64> {
         tokenSpace.tokens(of: partition)
@@ -132,7 +138,7 @@ public final class HashRing: Sendable {
 
     private static func replicaSets(
         _ members: [Member], _ placement: Placement, _ configuration: RingConfiguration
-    ) -> ([ReplicaSet], [Int]) {
+    ) -> (ReplicaSets, [Int]) {
         var ownedCounts = [Int](repeating: 0, count: members.count)
         var sets: [ReplicaSet] = []
         sets.reserveCapacity(configuration.partitions)
@@ -172,6 +178,6 @@ public final class HashRing: Sendable {
             sets.append(
                 ReplicaSet(members: list, ownerCount: ownerCount, holdsMask: mask, fingerprint: fingerprint))
         }
-        return (sets, ownedCounts)
+        return (ReplicaSets(sets, memberCount: members.count), ownedCounts)
     }
 }
