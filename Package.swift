@@ -445,9 +445,9 @@ let package = Package(
         module(
             "NodeRedisAPI", in: "Interfaces",
             [
-                "Causality", "ClusterMessages", "ConnectionAdmission", "Coordinator", "KeyQueries", "NodeControl",
-                "NodeGate", "NodeMetrics", "RedisCommands", "RedisScripts", "RequestTracing", "RowGroups",
-                "StateMachines", deque, nioCore, serviceLifecycle, tracing,
+                "Causality", "ClusterMessages", "ConnectionAdmission", "Coordinator", "Hashing", "KeyQueries",
+                "NodeControl", "NodeGate", "NodeMetrics", "RedisCommands", "RedisScripts", "RequestTracing",
+                "RowGroups", "StateMachines", deque, nioCore, serviceLifecycle, tracing,
             ]),
         tests(
             "NodeRedisAPI",

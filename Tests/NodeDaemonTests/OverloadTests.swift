@@ -187,17 +187,17 @@ extension ServedNode {
             let gate = node.embedded.server.gate
             let line = try #require(gate.openLine(on: MultiThreadedEventLoopGroup.singleton.next()))
             defer { line.close() }
-            var series = RequestSeries(capacity: 40)
-            for _ in 0..<40 { _ = series.append(.get(GetRequest(key: ByteBuffer(string: "k")))) }
-            let (responses, report) = AsyncStream.makeStream(of: (index: Int, response: KeyResponse).self)
-            gate.serve(series, through: line, in: RequestContext(via: .redis)) { report.yield(($0, $1)) }
+            var series = RequestSeries()
+            for tag in 0..<40 { _ = series.append(.get(GetRequest(key: ByteBuffer(string: "k"))), tag: tag) }
+            let (responses, report) = AsyncStream.makeStream(of: TaggedResponse.self)
+            gate.serve(series, in: RequestContext(via: .redis, in: line), for: StreamedResponses(to: report))
             #expect(try await blockade.awaitWaiting(40) == 40)
             #expect(line.seriesLimit == 24)
             if !findsRoom { line.close() }
             blockade.release()
             let all = await responses.prefix(40).reduce(into: []) { $0.append($1) }
             let expected: KeyResponse = findsRoom ? .absent : .failed(.busy(retryAfterMilliseconds: 1000))
-            #expect(all.map(\.index).sorted() == Array(0..<40))
+            #expect(all.map(\.tag).sorted() == Array(0..<40))
             #expect(all.allSatisfy { $0.response == expected })
         }
     }
@@ -291,5 +291,17 @@ extension ServedNode {
             let inService = traffic.read(\.inService)
             #expect(inService >= 0)
         }
+    }
+}
+
+private final class StreamedResponses: SeriesCaller {
+    private let report: AsyncStream<TaggedResponse>.Continuation
+
+    init(to report: AsyncStream<TaggedResponse>.Continuation) {
+        self.report = report
+    }
+
+    func receive(_ responses: [TaggedResponse]) {
+        for response in responses { report.yield(response) }
     }
 }

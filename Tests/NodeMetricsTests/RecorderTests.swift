@@ -92,25 +92,19 @@ extension MetricsRecorder {
         #expect([load.gets, load.puts, load.failures, load.p50Microseconds] == [1000, 2, 1, 4500])
     }
 
-    @Test func `a response is matched with the request of its caller, once`() {
-        var pending = PendingRequests(shard: 3)
-        let (key, caller) = (ByteBuffer(string: "key"), Caller.connection(0, requestID: 7))
-        pending.note(.put(PutRequest(key: key, content: .tombstone)), from: caller, via: .rpc, at: .zero)
-        pending.note(.get(GetRequest(key: key)), from: .client(7), via: .http, at: .zero)
-        let answered = pending.finish(caller, with: .failed(.preconditionFailed), at: Instant(nanoseconds: 5))
+    @Test func `an answered request has its kind, its interface, its outcome and its duration`() {
+        let delete = KeyRequest.put(PutRequest(key: ByteBuffer(string: "key"), content: .tombstone))
+        let pending = PendingRequest(delete, via: .rpc, at: Instant(nanoseconds: 2))
         #expect(
-            answered
+            pending.answered(with: .failed(.preconditionFailed), by: 3, at: Instant(nanoseconds: 7))
                 == AnsweredRequest(operation: .delete, interface: .rpc, outcome: .conflict, nanoseconds: 5, shard: 3))
-        #expect(pending.finish(caller, with: .absent, at: .zero) == nil)
     }
 
     @Test func `atomic operations are counted by their outcomes, and conditional plain writes are not`() {
         let (recorder, key) = (MetricsRecorder(shards: 1, factory: nil), ByteBuffer(string: "key"))
-        var pending = PendingRequests(shard: 0)
         func count(_ request: KeyRequest, _ response: KeyResponse) -> [CountedEvent] {
             let before = CountedEvent.allCases.map(recorder.count(of:))
-            pending.note(request, from: .client(1), via: .http, at: .zero)
-            if let request = pending.finish(.client(1), with: response, at: .zero) { recorder.record(request) }
+            recorder.record(PendingRequest(request, via: .http, at: .zero).answered(with: response, by: 0, at: .zero))
             return CountedEvent.allCases.filter { recorder.count(of: $0) != before[$0.rawValue] }
         }
         let strict = KeyRequest.atomic(AtomicCommand(AtomicOperation(.delete), on: key))

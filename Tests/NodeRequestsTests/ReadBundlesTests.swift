@@ -13,7 +13,8 @@ import Testing
 
     @Test(arguments: [true, false]) func `each read of a frame arrives, or is reported as not sent`(isSent: Bool) throws
     {
-        var (bundles, frames) = (ReadBundles(), [ByteBuffer]())
+        let bundles = ReadBundles()
+        var frames: [ByteBuffer] = []
         var unsent: [CallID] = []
         for (number, read) in reads.enumerated() {
             bundles.add(read, to: node, call: CallID(rawValue: UInt64(number)))
@@ -35,7 +36,8 @@ import Testing
     }
 
     @Test func `answers share a frame only over one connection`() {
-        var (bundles, sent) = (ReadBundles(), [UInt32: [UInt8]]())
+        let bundles = ReadBundles()
+        var sent: [UInt32: [UInt8]] = [:]
         for id in [UInt64(1), 2] { bundles.add(answerTo: id, over: 3) }
         #expect(bundles.hasRoom(forAnswerOver: 3) && !bundles.hasRoom(forAnswerOver: 4))
         for _ in 0..<2 {

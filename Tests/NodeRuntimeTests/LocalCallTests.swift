@@ -44,6 +44,27 @@ import Testing
         await cluster.stop()
     }
 
+    @Test(arguments: [true, false])
+    func `series that exceed a batch get their own responses, from any thread`(isOnLoop: Bool) async throws {
+        let cluster = try await LocalCluster(1)
+        let node = cluster.nodes[0]
+        for number in stride(from: 0, to: 300, by: 7) { _ = await node.put("\(number)", "value") }
+        let (responses, report) = AsyncStream.makeStream(of: (Int, TaggedResponse).self)
+        let shard = node.server.shards[0]
+        @Sendable func ask() {
+            for first in stride(from: 0, to: 300, by: 50) {
+                let series = (0..<50).map { TaggedRequest(Self.get("\(first + $0)"), tag: $0) }
+                shard.serve(series[...], via: .redis, for: Sender(first: first, report: report))
+            }
+        }
+        if isOnLoop { shard.eventLoop.execute(ask) } else { ask() }
+        let all = await responses.prefix(300).reduce(into: [Int: Bool]()) {
+            $0[$1.0 + $1.1.tag] = $1.1.response != .absent
+        }
+        #expect(all == Dictionary(uniqueKeysWithValues: (0..<300).map { ($0, $0.isMultiple(of: 7)) }))
+        await cluster.stop()
+    }
+
     @Test func `a shard that has stopped refuses them`() async throws {
         let cluster = try await LocalCluster(1)
         let shard = cluster.nodes[0].server.shards[0]
@@ -55,5 +76,19 @@ import Testing
         }
         #expect(response == .failed(.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)))
         await cluster.stop()
+    }
+}
+
+private final class Sender: SeriesCaller {
+    private let first: Int
+    private let report: AsyncStream<(Int, TaggedResponse)>.Continuation
+
+    init(first: Int, report: AsyncStream<(Int, TaggedResponse)>.Continuation) {
+        self.first = first
+        self.report = report
+    }
+
+    func receive(_ responses: [TaggedResponse]) {
+        for response in responses { report.yield((first, response)) }
     }
 }

@@ -97,13 +97,10 @@ import Tracing
         #expect(shard.spans == ["storage.read absent", "replica.read b found", "storage.write stored", "get found"])
     }
 
-    @Test func `a request without a context has no spans, even if it has the ID of a traced one`() throws {
+    @Test func `a request without a context has no spans`() throws {
         var shard = try TracedShard()
-        try put(on: &shard)
-        try shard.answer(.stored(durable: true), from: "c")
         try put(on: &shard, isTraced: false)
-        shard.wait(.seconds(1))
-        #expect(shard.spans.count == 4 && shard.sent.suffix(2).allSatisfy { $0.trace == nil })
+        #expect(shard.spans.isEmpty && shard.sent.count == 2 && shard.sent.allSatisfy { $0.trace == nil })
         #expect(shard.isAtRest)
     }
 

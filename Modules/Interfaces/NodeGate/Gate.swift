@@ -20,6 +20,13 @@ package final class Gate: Sendable {
     /// Returns why the value of a write must not be stored, or `nil` if it may. It is called like a ``Policy``.
     package typealias ValueCheck = @Sendable (KeyRequest) -> String?
 
+    /// What keeps the node from serving some operations. It is read once for all requests of a series.
+    private struct Condition {
+        let isClosed: Bool
+        let isStandby: Bool
+        let lackOfData: String?
+    }
+
     let node: any NodeService
     let groups: (any GroupService)?
     let tables: (any TableService)?
@@ -92,17 +99,21 @@ package final class Gate: Sendable {
 
     /// Admits an operation that the caller then performs itself, because `NodeService` does not have it.
     package func admit(_ operation: ClientOperation, in context: RequestContext) throws(GateRefusal) {
-        try applyPolicy(to: operation, in: context)
+        try applyPolicy(to: operation, in: context, while: condition)
         if operation.namesClosedKeys { throw .unsupported(ClosedKeys.refusal) }
     }
 
-    private func applyPolicy(to operation: @autoclosure () -> ClientOperation, in context: RequestContext)
-        throws(GateRefusal)
-    {
-        if isClosed.load(ordering: .relaxed), operation().kind.workClass == .data { throw .stopping }
+    private var condition: Condition {
+        Condition(isClosed: isClosed.load(ordering: .relaxed), isStandby: isStandby(), lackOfData: lackOfData())
+    }
+
+    private func applyPolicy(
+        to operation: @autoclosure () -> ClientOperation, in context: RequestContext, while condition: Condition
+    ) throws(GateRefusal) {
+        if condition.isClosed, operation().kind.workClass == .data { throw .stopping }
         if let refusal = policy?(operation(), context) { throw refusal }
-        if isStandby(), !context.suitsStandby, !operation().suitsStandby { throw .standby }
-        if let reason = lackOfData(), [.data, .background].contains(operation().kind.workClass) {
+        if condition.isStandby, !context.suitsStandby, !operation().suitsStandby { throw .standby }
+        if let reason = condition.lackOfData, [.data, .background].contains(operation().kind.workClass) {
             throw .lacksData(reason)
         }
     }
@@ -115,7 +126,13 @@ package final class Gate: Sendable {
 
     /// Admits a request for one key that the caller then passes to the node itself.
     package func check(_ request: KeyRequest, in context: RequestContext) throws(GateRefusal) {
-        try applyPolicy(to: ClientOperation(request), in: context)
+        try check(request, in: context, while: condition)
+    }
+
+    private func check(_ request: KeyRequest, in context: RequestContext, while condition: Condition)
+        throws(GateRefusal)
+    {
+        try applyPolicy(to: ClientOperation(request), in: context, while: condition)
         if ClosedKeys.contains(request.key) { throw .unsupported(ClosedKeys.refusal) }
         // Clients of the Redis port cannot choose a media type.
         guard context.interface != .redis, let flaw = valueCheck?(request) else { return }
@@ -134,35 +151,29 @@ package final class Gate: Sendable {
         }
     }
 
-    /// Admits and serves each request of a series, outside of any trace. `completion` gets its index and its response.
-    package func serve(
-        _ series: RequestSeries, through line: WaitingLine, in context: RequestContext,
-        completion: @escaping @Sendable (Int, KeyResponse) -> Void
-    ) {
-        func enqueue(_ indices: Range<Int>) {
-            line.enter(indices, of: series, in: context) { [node] passage, request, index in
-                switch passage {
-                case .refused(let failure):
-                    completion(index, .failed(failure))
-                case .open(let pass):
-                    node.perform(request, via: context.interface) { response in
-                        pass.finish(with: response)
-                        completion(index, response)
-                    }
-                }
-            }
-        }
-        var first = 0
-        for index in series.requests.indices {
+    /// Admits and serves each request of a series, outside of any trace.
+    package func serve(_ series: RequestSeries, in context: RequestContext, for caller: any SeriesCaller) {
+        let condition: Condition = condition
+        var first: Int = 0
+        for index in series.rows.indices {
             do {
-                try check(series.requests[index], in: context)
+                try check(series.rows[index].request, in: context, while: condition)
             } catch {
-                enqueue(first..<index)
+                enqueue(first..<index, of: series, in: context, for: caller)
                 first = index + 1
-                completion(index, .failed(error.failure))
+                caller.receive([TaggedResponse(.failed(error.failure), tag: series.rows[index].tag)])
             }
         }
-        enqueue(first..<series.requests.count)
+        enqueue(first..<series.count, of: series, in: context, for: caller)
+    }
+
+    private func enqueue(
+        _ indices: Range<Int>, of series: RequestSeries, in context: RequestContext, for caller: any SeriesCaller
+    ) {
+        guard let line = context.line ?? ownLine else {
+            return node.perform(series.rows[indices], via: context.interface, for: caller)
+        }
+        line.enter(indices, of: series, in: context, to: node, for: caller)
     }
 
     /// Passes an admitted request to the node: at once if that has room, and otherwise after a wait in its line.

@@ -119,11 +119,12 @@ package final class Traffic: Sendable {
         state.withLock { $0.leases[ticket.number] = (ticket, end) }
     }
 
-    func leave(_ ticket: Ticket, isLeased: Bool, valueBytes: Int) {
+    /// Gives back the room of some requests of a ticket. `valueBytes` is the size of what the last one has read.
+    func leave(_ ticket: Ticket, isLeased: Bool = false, count: Int = 1, valueBytes: Int) {
         let now: Instant = now
         state.withLock { state in
             if isLeased, state.leases.removeValue(forKey: ticket.number) == nil { return }
-            state.queue.leave(ticket, valueBytes: valueBytes, at: now)
+            for _ in 0..<count { state.queue.leave(ticket, valueBytes: valueBytes, at: now) }
         }
     }
 

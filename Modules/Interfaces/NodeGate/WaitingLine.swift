@@ -93,22 +93,12 @@ package final class WaitingLine: Sendable {
         }
     }
 
-    /// Tells for some requests of a series, with their indices, whether they may begin: at once or after their wait.
+    /// Passes some requests of a series to the node: at once or after their wait, unless they are refused.
     func enter(
-        _ indices: Range<Int>, of series: RequestSeries, in context: RequestContext,
-        then goOn: @escaping @Sendable (Passage<Pass>, KeyRequest, Int) -> Void
+        _ indices: Range<Int>, of series: RequestSeries, in context: RequestContext, to node: any NodeService,
+        for caller: any SeriesCaller
     ) {
         let timeout: Int64 = timeout(asked: nil)
-        @Sendable func tell(from first: Int, count: Int, ticket: Ticket?, waited: Int64) {
-            for index in first..<first + count {
-                let request = series.requests[index]
-                if let ticket {
-                    goOn(.open(Pass(ticket: ticket, traffic: traffic)), request.with(timeout: timeout - waited), index)
-                } else {
-                    goOn(refuse(AnsweredRequest.Operation(of: request), in: context, after: waited), request, index)
-                }
-            }
-        }
         var demand = Demand(
             series.areReads ? .read : .write, byteCount: series.byteCount, principal: context.party,
             patience: timeout / 2)
@@ -116,19 +106,26 @@ package final class WaitingLine: Sendable {
         while demand.count > 0 {
             let first = indices.upperBound - demand.count
             let decision = traffic.enter(demand, in: self) {
-                { effect, waited in
-                    let ticket: Ticket? = if case .begin(let ticket) = effect { ticket } else { nil }
-                    tell(from: first, count: effect.ticket.count, ticket: ticket, waited: waited)
+                { [self] effect, waited in
+                    let rows: ArraySlice<TaggedRequest> = series.rows[first..<first + effect.ticket.count]
+                    guard case .begin(let ticket) = effect else {
+                        return refuse(rows, of: caller, in: context, after: waited)
+                    }
+                    node.perform(
+                        rows.map { TaggedRequest($0.request.with(timeout: timeout - waited), tag: $0.tag) }[...],
+                        via: context.interface, for: SeriesPass(ticket, in: traffic, for: caller))
                 }
             }
             switch decision {
             case .begin(let ticket):
-                tell(from: first, count: ticket.count, ticket: ticket, waited: 0)
+                node.perform(
+                    series.rows[first..<first + ticket.count], via: context.interface,
+                    for: SeriesPass(ticket, in: traffic, for: caller))
                 demand.count -= ticket.count
             case .wait(let ticket, _):
                 demand.count -= ticket.count
             case .refuse:
-                tell(from: first, count: 1, ticket: nil, waited: 0)
+                refuse(series.rows[first...first], of: caller, in: context, after: 0)
                 demand.count -= 1
             }
         }
@@ -182,16 +179,32 @@ package final class WaitingLine: Sendable {
         min(max(asked ?? traffic.timeout, 0), Self.timeoutLimit)
     }
 
+    private func refuse(
+        _ rows: ArraySlice<TaggedRequest>, of caller: any SeriesCaller, in context: RequestContext, after waited: Int64
+    ) {
+        caller.receive(
+            rows.map {
+                let failure: RequestFailure = countRefusal(of: .init(of: $0.request), in: context, after: waited)
+                return TaggedResponse(.failed(failure), tag: $0.tag)
+            })
+    }
+
     private func refuse<Permit>(
         _ operation: AnsweredRequest.Operation?, in context: RequestContext, after waited: Int64 = 0
     ) -> Passage<Permit> {
-        guard !traffic.isClosed else { return .refused(GateRefusal.stopping.failure) }
+        .refused(countRefusal(of: operation, in: context, after: waited))
+    }
+
+    private func countRefusal(
+        of operation: AnsweredRequest.Operation?, in context: RequestContext, after waited: Int64
+    ) -> RequestFailure {
+        guard !traffic.isClosed else { return GateRefusal.stopping.failure }
         traffic.observer(
             operation.map {
                 AnsweredRequest(
                     operation: $0, interface: context.interface, outcome: .busy, nanoseconds: waited, shard: 0)
             })
-        return .refused(Self.refusal)
+        return Self.refusal
     }
 }
 

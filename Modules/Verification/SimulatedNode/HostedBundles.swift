@@ -9,7 +9,7 @@ import Storage
 /// task stands for that turn, so the driver decides how many reads share a frame.
 final class HostedBundles {
     private unowned let node: SingleThreadedNode
-    private var bundles: [ReadBundles]
+    private let bundles: [ReadBundles]
     /// The shards whose turn has begun. Never iterated.
     private var turns: Set<Int> = []
 
@@ -51,9 +51,9 @@ final class HostedBundles {
     func serve(_ frame: Frame, over connection: UInt32, into effects: inout Effects<NodeEffect>) throws(DecodingFailure)
     {
         let shard: Int = Int(connection) % bundles.count
-        for (id, read) in try ReadBundles.unpack(reads: frame.payload) {
-            let isSame: Bool = ReadBundles.findsSameCopy(read, in: node.store.reader, under: node.shards[shard].view)
-            if isSame, add(.same, to: id, over: connection, &effects) { continue }
+        try ReadBundles.compare(reads: frame.payload, with: node.store.reader, under: node.shards[shard].view) { id in
+            _ = add(.same, to: id, over: connection, &effects)
+        } others: { id, read in
             node.inbox.emit(.shard(shard, .replicaRequest(read, from: .connection(connection, requestID: id))))
         }
     }

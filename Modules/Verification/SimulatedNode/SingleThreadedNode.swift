@@ -27,7 +27,7 @@ import Storage
 ///                                                            commit()
 /// ```
 /// - All effects of an event are executed before the next event: those for other parts of the node in FIFO order, as
-///   internal events, and all others by the driver, through `effects`.
+///   internal events, and all others by the driver, through `effects`. A shard gets its internal events in batches.
 /// - An operation joins the store's batch at once. It is acknowledged by ``commit(at:into:)``, which stores the batch.
 ///   To simulate a crash before the sync, drop the node without a commit.
 /// - ``commit(at:into:)`` also reads whole partitions for transfers, after it has stored all earlier operations.
@@ -63,6 +63,9 @@ package final class SingleThreadedNode: StateMachine {
     /// The internal events that wait, and those that are being handled.
     var inbox = Effects<InternalEvent>()
     var turns = Effects<InternalEvent>(capacity: 1)
+    /// The internal events in a row that are for one shard, which gets them as a batch.
+    private var batch: Effects<RequestEvent> = Effects()
+    private var shardOfBatch: Int = 0
     var calls = ControlCalls()
     var acceptsWrites: Bool = false
     /// For each view that some shards do not use yet, the number of these shards.
@@ -80,6 +83,8 @@ package final class SingleThreadedNode: StateMachine {
         indirect case search(PageSearch, call: UInt64)
         indirect case expiry(EarlyExpiry.Event)
         case storeHasForgotten(UInt64)
+
+        var shard: Int? { if case .shard(let index, _) = self { index } else { nil } }
 
         static func atomic(_ shard: Int, _ event: AtomicEvent) -> InternalEvent { .shard(shard, .atomic(event)) }
     }
@@ -233,7 +238,7 @@ package final class SingleThreadedNode: StateMachine {
     package var nextDeadline: Instant? {
         // This is on the hot path: drivers read it after every event.
         var earliest = Instant.distantFuture
-        for index in shards.indices { earliest = min(earliest, Self.deadline(of: &shards[index])) }
+        for index in shards.indices { earliest = min(earliest, shards[index].summary().nextDeadline ?? .distantFuture) }
         if let deadline = control.nextDeadline {
             earliest = min(earliest, deadline)
         }
@@ -244,10 +249,6 @@ package final class SingleThreadedNode: StateMachine {
         if let deadline = groups?.plane.nextDeadline { earliest = min(earliest, deadline) }
         return earliest == .distantFuture ? nil : earliest
     }
-
-    /// Takes the shard as `inout`, because any other access through the class would copy it, and it is large.
-    @inline(never)
-    private static func deadline(of shard: inout RequestShard) -> Instant { shard.nextDeadline ?? .distantFuture }
 
     // MARK: - Events
 
@@ -440,7 +441,14 @@ package final class SingleThreadedNode: StateMachine {
             // Events that result from these are handled after all of them.
             swap(&inbox, &turns)
             turns.drain { handle($0, at: now, into: &effects) }
+            endBatch(at: now, into: &effects)
         }
+    }
+
+    private func endBatch(at now: Instant, into effects: inout Effects<NodeEffect>) {
+        guard !batch.isEmpty else { return }
+        shards[shardOfBatch].receive(all: &batch, at: now, into: &shardEffects)
+        executeShardEffects(shardOfBatch, into: &effects)
     }
 
     /// Prepares the waiting operations together, and returns whether this caused internal events.
@@ -452,11 +460,12 @@ package final class SingleThreadedNode: StateMachine {
     private func handle(
         _ event: consuming InternalEvent, at now: Instant, into effects: inout Effects<NodeEffect>
     ) {
+        if event.shard != shardOfBatch { endBatch(at: now, into: &effects) }
         switch consume event {
         case .shard(let index, let event):
             if case .loaded = event { shards[index].note(forgettings: store.reader.forgettings, into: &shardEffects) }
-            shards[index].receive(event, at: now, into: &shardEffects)
-            executeShardEffects(index, into: &effects)
+            shardOfBatch = index
+            batch.emit(event)
         case .query(let event):
             queries.handle(event, in: self, into: &effects)
         case .group(let event):

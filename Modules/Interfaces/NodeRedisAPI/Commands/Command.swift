@@ -27,12 +27,13 @@ enum Command {
         /// The reply is the sum of the results.
         case sum
         /// The reply is a function of the results.
-        case assembled(by: ([Reply]) -> Reply)
+        indirect case assembled(by: ([Reply]) -> Reply)
         /// Another round follows, for which later commands wait.
-        case followed(by: ([Reply]) -> Command)
+        indirect case followed(by: ([Reply]) -> Command)
     }
 
-    enum Query {
+    // Indirect, like the other rare cases, so that a command for a key is small.
+    indirect enum Query {
         /// Lists a page. The response has only the keys that the listing selects.
         case list(Listing, then: (ListResponse) -> Command)
         /// Gets the status of the cluster: from all members, or as this node knows it.

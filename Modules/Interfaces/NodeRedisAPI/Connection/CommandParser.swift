@@ -35,6 +35,8 @@ struct CommandParser {
     /// The number of arguments that the current array has announced; 0 before its header.
     private(set) var argumentCount = 0
     private var ranges: [Range<Int>] = []
+    /// The memory for the arguments of the next command.
+    private var spare: [ByteBuffer] = []
     /// The length of the argument for which ``next()`` has last needed more input; 0 if it has needed something else.
     private(set) var awaitedLength: Int = 0
     /// What is still to come of a command that is skipped: bytes of one argument, and further arguments.
@@ -117,6 +119,13 @@ struct CommandParser {
         throw .malformed("too many empty commands")
     }
 
+    /// Takes back the arguments of a short command, whose array can then hold those of the next.
+    mutating func reuse(_ arguments: consuming [ByteBuffer]) {
+        guard arguments.count <= 5 else { return }
+        arguments.removeAll(keepingCapacity: true)
+        spare = arguments
+    }
+
     private mutating func nextArray() throws(Failure) -> [ByteBuffer]? {
         let input: ByteBuffer = input
         return try input.withUnsafeReadableBytes { (bytes) throws(Failure) in
@@ -149,7 +158,13 @@ struct CommandParser {
             copied = ByteBufferAllocator().buffer(capacity: bytes.count)
             copied.writeBytes(bytes)
         }
-        return ranges.map { copied.getSlice(at: copied.readerIndex + $0.lowerBound, length: $0.count) ?? Self.noInput }
+        var arguments: [ByteBuffer] = exchange(&spare, with: [])
+        arguments.reserveCapacity(ranges.count)
+        for range in ranges {
+            arguments.append(
+                copied.getSlice(at: copied.readerIndex + range.lowerBound, length: range.count) ?? Self.noInput)
+        }
+        return arguments
     }
 
     private mutating func nextInline() throws(Failure) -> [ByteBuffer]? {

@@ -7,6 +7,8 @@ import Synchronization
 /// connections is faster than all steps for one: its code stays in the processor's caches, and no system call comes
 /// between.
 final class ConnectionTurns {
+    /// The memory of the last series, for the next connection that collects one.
+    var spareSeries: StepSeries?
     private let eventLoop: any EventLoop
     private var due: [RedisConnection] = []
     /// The memory of the previous turn.

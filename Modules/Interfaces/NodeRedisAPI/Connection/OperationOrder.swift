@@ -13,11 +13,16 @@ struct OperationOrder {
         /// A change of the expiry.
         case expiry
         /// Any other write that may be atomic, by the name of its command.
-        case atomic(String)
+        indirect case atomic(String)
         /// A script that may write, by its source.
-        case script(ByteBuffer)
+        indirect case script(ByteBuffer)
 
-        var isPlain: Bool { self == .read || self == .plainWrite }
+        var isPlain: Bool {
+            switch self {
+            case .read, .plainWrite: true
+            case .expiry, .atomic, .script: false
+            }
+        }
 
         /// Whether an operation belongs to the run of the one before it if it has the same key. A bulk load often sets
         /// an expiry after each write.

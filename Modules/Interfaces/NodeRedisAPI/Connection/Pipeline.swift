@@ -15,11 +15,14 @@ import RedisCommands
 /// - A query runs alone, and no command begins while an earlier one may take another round.
 /// - A `PUBLISH` waits for all earlier commands except other ones of its kind, whose order the node keeps.
 /// - A read whose result does not fit behind the earlier replies is repeated once those have been sent.
-struct Pipeline {
+// A class, because the connection would otherwise copy all of it to read one property.
+final class Pipeline {
     /// An operation of a command.
-    struct Step: Equatable {
+    struct Step {
         fileprivate let command: PendingCommand
         fileprivate let index: Int
+        /// Its place in the ``KeyOrder``, which no other step has while this one is in progress.
+        var tag: Int = 0
 
         /// The request that the node has to serve for the operation.
         var request: KeyRequest { command.operations[index].request }
@@ -28,11 +31,6 @@ struct Pipeline {
         /// Whether the step is a write that can return a value. The size of that has to be checked beforehand.
         var mayReturnOldValue: Bool { command.operations[index].mayReturnOldValue }
         var transaction: ReadOnlyTransaction? { command.operations[index].transaction }
-
-        /// Notes what the ``transaction`` has made of the response that the pipeline gets next.
-        func note(result: Reply) { command.operations[index].knownResult = result }
-
-        static func == (left: Step, right: Step) -> Bool { left.command === right.command && left.index == right.index }
 
         /// Runs `body` in the context of the command's span, if it has one.
         func inSpan(_ body: () -> Void) {
@@ -107,12 +105,12 @@ struct Pipeline {
     }
 
     /// Notes that input has arrived, which may have the rest of a command that was refused before it was read.
-    mutating func noteInput(of byteCount: Int, continuesRefusedCommand: Bool) {
+    func noteInput(of byteCount: Int, continuesRefusedCommand: Bool) {
         inputPosition += byteCount
         if continuesRefusedCommand { order.extendFailures(to: inputPosition) }
     }
 
-    mutating func append(_ command: PendingCommand) {
+    func append(_ command: PendingCommand) {
         commands.append(command)
         requestBytes += command.requestBytes
         replyBytes += command.replyBytes
@@ -120,7 +118,7 @@ struct Pipeline {
     }
 
     /// Returns the next thing that may begin, given the size of the large replies that the socket has not taken.
-    mutating func nextWork(unsentBytes: Int) -> Work? {
+    func nextWork(unsentBytes: Int) -> Work? {
         guard let last = commands.last else { return nil }
         if unsentBytes == 0, let index = deferred.firstIndex(where: { $0.command === commands.first }) {
             return .serve(deferred.remove(at: index))
@@ -134,7 +132,7 @@ struct Pipeline {
                 continue
             }
             let (kind, key) = command.nextOperation
-            let decision = order.decide(on: kind, of: key, at: command.position) { [commands, nextIndex] in
+            let decision = order.decide(on: kind, of: key, at: command.position) {
                 Self.count(of: $0, waitingIn: commands[nextIndex...])
             }
             switch decision {
@@ -144,18 +142,24 @@ struct Pipeline {
                 change(command) { $0.finishOperation(at: $0.beginOperation(), with: error) }
                 return .reply
             case .begin:
-                let step = Step(command: command, index: command.beginOperation())
-                if operations.append(step) { return .serve(step) }
+                var step = Step(command: command, index: command.beginOperation())
+                if operations.append(&step, key: key) { return .serve(step) }
             }
         }
         return nil
     }
 
-    /// Returns whether a step that has just begun may join a ``StepSeries``. A lone request is cheaper without one.
+    /// Returns whether the request of a step may join a series.
     func mayJoinSeries(_ step: Step) -> Bool {
-        operations.count > 1 && expectedValueBytes <= RequestSeries.valueByteLimit && step.command.span == nil
+        expectedValueBytes <= RequestSeries.valueByteLimit && step.command.span == nil
             && step.command.operations[step.index].isPlainRequest
     }
+
+    /// Notes that the request of a step is about to be sent, at a time in milliseconds since 1970.
+    func noteSending(of step: Step, at time: UInt64) { operations.noteSending(of: step, at: time) }
+
+    /// Returns the step in progress that has a tag, and when its request was sent.
+    func step(withTag tag: Int) -> (step: Step, sent: UInt64) { operations[tag] }
 
     /// Returns the number of operations of a kind that wait in a row, as far as that matters for a bulk load.
     private static func count(of kind: OperationOrder.Kind, waitingIn commands: Slice<Deque<PendingCommand>>) -> Int {
@@ -163,7 +167,7 @@ struct Pipeline {
         return waiting.prefix { $0.kind == kind || $0.kind.mayAccompany }.count { $0.kind == kind }
     }
 
-    private mutating func begin(_ query: Command.Query, of command: PendingCommand) -> Work? {
+    private func begin(_ query: Command.Query, of command: PendingCommand) -> Work? {
         guard case .publish(let message, let next) = query else {
             return commands.count == 1 ? command.query.take().map(Work.ask) : nil
         }
@@ -179,15 +183,17 @@ struct Pipeline {
     }
 
     /// Handles the response to a step's request, which was sent at a time in milliseconds since 1970. Returns the step
-    /// that has the next request for the same key.
-    mutating func receive(
-        _ response: KeyResponse, for step: Step, sentAt sent: UInt64, now: () -> UInt64, unsentBytes: Int
+    /// that has the next request for the same key. `known` is what the step's transaction has made of the response.
+    func receive(
+        _ response: KeyResponse, known: Reply?, for step: Step, sentAt sent: UInt64, now: () -> UInt64, unsentBytes: Int
     ) -> Step? {
         let (command, index) = (step.command, step.index)
         let valueBytes: Int = response.readByteCount
         // The values are in memory even if the reply does not have them.
         expectedValueBytes = max(expectedValueBytes, valueBytes)
-        guard let whole = command.operations[index].receive(response, sentAt: sent, now: now) else { return step }
+        guard let whole = command.operations[index].receive(response, known: known, sentAt: sent, now: now) else {
+            return step
+        }
         let size = whole.packedByteLimit
         expectedValueBytes = max(size, expectedValueBytes - expectedValueBytes / 8)
         guard let result = admit(whole, of: size, for: step, unsentBytes: unsentBytes) else {
@@ -220,13 +226,13 @@ struct Pipeline {
     }
 
     /// Notes that a write of a command has failed, and may still take effect.
-    mutating func noteUnsettledWrite(of command: PendingCommand, isUncertain: Bool) {
+    func noteUnsettledWrite(of command: PendingCommand, isUncertain: Bool) {
         let isFirst = !exchange(&command.hasUnsettledWrite, with: true)
         order.noteFailure(isUncertain: isUncertain, isFirst: isFirst, at: command.position)
     }
 
     /// Goes on with the command whose query has been answered.
-    mutating func finishQuery(with next: Command) {
+    func finishQuery(with next: Command) {
         if let command = commands.first { finish(command, with: next) }
     }
 
@@ -251,7 +257,7 @@ struct Pipeline {
     func cancellation(of command: PendingCommand) -> Reply? { order.cancellation(at: command.position) }
 
     /// Goes on with a command whose round is over.
-    mutating func finish(_ command: PendingCommand, with next: Command) {
+    func finish(_ command: PendingCommand, with next: Command) {
         // The output of one request is bounded, however many commands share it.
         if command.databaseOperation.take() != nil { expectedValueBytes = 0 }
         let earlierBytes = command.replyBytes
@@ -260,7 +266,7 @@ struct Pipeline {
     }
 
     /// Makes a command fail if there is no room for what it has got without an operation.
-    private mutating func checkReply(of command: PendingCommand, grownFrom earlierBytes: Int) {
+    private func checkReply(of command: PendingCommand, grownFrom earlierBytes: Int) {
         guard !ReplyBudget.isSmall(command.replyBytes - earlierBytes, beside: 0), !command.mayHaveWritten else {
             return
         }
@@ -272,24 +278,24 @@ struct Pipeline {
     }
 
     /// Changes a command, and keeps ``replyBytes`` up to date.
-    private mutating func change(_ command: PendingCommand, _ body: (PendingCommand) -> Void) {
+    private func change(_ command: PendingCommand, _ body: (PendingCommand) -> Void) {
         replyBytes -= command.replyBytes
         body(command)
         replyBytes += command.replyBytes
     }
 
     /// Gives a `PUBLISH` its reply.
-    mutating func finishPublishing(_ command: PendingCommand, with reply: Reply) {
+    func finishPublishing(_ command: PendingCommand, with reply: Reply) {
         change(command) { $0.begin(.reply(reply)) }
     }
 
     /// Removes the command of a query that has written its own output.
-    mutating func finishQueryWithoutReply() {
+    func finishQueryWithoutReply() {
         removeFirst()
     }
 
     /// Removes the first command and writes its reply, if it has one. Returns that reply.
-    mutating func writeNextReply(into output: inout ByteBuffer) -> Reply? {
+    func writeNextReply(into output: inout ByteBuffer) -> Reply? {
         guard let command = commands.first, var reply = command.reply, !command.endsConnection else { return nil }
         if reportsLoading, !command.hasReplyOfScript { reply = reply.asLoading }
         command.span.take()?.end(with: reply)
@@ -300,7 +306,7 @@ struct Pipeline {
         return reply
     }
 
-    private mutating func removeFirst() {
+    private func removeFirst() {
         guard let command = commands.popFirst() else { return }
         command.tally.take()?.finish(with: command.reply ?? .ok)
         nextIndex = max(nextIndex - 1, 0)

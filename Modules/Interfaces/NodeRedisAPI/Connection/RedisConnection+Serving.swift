@@ -43,28 +43,33 @@ extension RedisConnection {
     }
 
     /// Adds a step to the ``series`` in place of starting it. Returns `false` if the work does not belong there.
-    func collect(_ work: Pipeline.Work, on eventLoop: any EventLoop) -> Bool {
-        guard case .serve(let step) = work, pipeline.mayJoinSeries(step), let line else { return false }
-        let current = series ?? StepSeries(of: self, by: step.caller, limit: line.seriesLimit)
-        series = current
+    func collect(_ work: Pipeline.Work) -> Bool {
+        guard case .serve(let step) = work, pipeline.mayJoinSeries(step) else { return false }
+        let current: StepSeries = series ?? beginSeries(by: step.caller)
         guard current.append(step) else { return false }
-        if current.isFull { passSeriesToGate(on: eventLoop) }
+        pipeline.noteSending(of: step, at: current.time)
+        if current.isFull { passSeriesToGate() }
         return true
     }
 
-    func passSeriesToGate(on eventLoop: any EventLoop) {
-        guard let series = series.take(), let line else { return }
-        let sent = api.wallClock()
-        @Sendable func answer(_ index: Int, with response: KeyResponse) {
-            guard eventLoop.inEventLoop else { return eventLoop.execute { answer(index, with: response) } }
-            guard let step = series.takeStep(at: index) else {
-                preconditionFailure("request \(index) has two responses")
-            }
-            let call = Call(connection: series.connection, step: step, isProbe: false, sent: sent)
-            series.connection.receive(response, to: call)
+    private func beginSeries(by caller: Requester?) -> StepSeries {
+        let next: StepSeries = turns.spareSeries.take() ?? StepSeries()
+        next.begin(by: caller, for: line, at: api.wallClock())
+        series = next
+        return next
+    }
+
+    func passSeriesToGate() {
+        guard let series = series.take(), let seriesResponses else { return }
+        series.send(through: line, to: api.gate, for: seriesResponses)
+        turns.spareSeries = series
+    }
+
+    func receive(_ responses: [TaggedResponse]) {
+        for index in responses.indices {
+            let (step, sent): (Pipeline.Step, UInt64) = pipeline.step(withTag: responses[index].tag)
+            receive(responses[index].response, to: Call(connection: self, step: step, isProbe: false, sent: sent))
         }
-        let client = RequestContext(via: .redis, by: series.caller)
-        api.gate.serve(series.requests, through: line, in: client, completion: answer)
     }
 
     private func ask(_ query: Command.Query, on eventLoop: any EventLoop) {
@@ -152,8 +157,7 @@ extension RedisConnection {
     private func run(_ transaction: ReadOnlyTransaction, on object: Object, for call: Call, from loop: any EventLoop) {
         let state: ProgramState = ProgramState(reading: object.latest(at: call.sent), at: api.wallClock())
         if let result = transaction.quickReply(for: state) {
-            call.step.note(result: result)
-            return finish(call, with: .found(object))
+            return finish(call, with: .found(object), known: result)
         }
         let unread: UnreadAnswers = api.connections.unreadAnswers
         guard unread.haveRoom, let channel = context?.channel else { return finish(call, with: Self.noRoom) }
@@ -164,16 +168,16 @@ extension RedisConnection {
             let result: Reply = isWanted ? transaction.reply(for: state) : Reply(.tryAgain, "the node is overloaded")
             loop.execute {
                 unread.change(by: -object.valueByteCount)
-                call.step.note(result: result)
-                call.connection.finish(call, with: .found(object))
+                call.connection.finish(call, with: .found(object), known: result)
             }
         }
     }
 
-    private func finish(_ call: Call, with response: KeyResponse) {
+    private func finish(_ call: Call, with response: KeyResponse, known: Reply? = nil) {
         guard let context else { return }
         let next = pipeline.receive(
-            response, for: call.step, sentAt: call.sent, now: api.wallClock, unsentBytes: output.unsentBytes)
+            response, known: known, for: call.step, sentAt: call.sent, now: api.wallClock,
+            unsentBytes: output.unsentBytes)
         chargeLargeAmounts()
         if let next { startWork(.serve(next), on: context.eventLoop) }
         advanceSoon()

@@ -42,13 +42,15 @@ final class RedisConnection: ChannelDuplexHandler {
     private(set) var phase = Phase.open
     private(set) var parser: CommandParser
     var session: Session
-    var pipeline: Pipeline
+    let pipeline: Pipeline
     /// The steps that have begun and not passed the gate yet; `nil` outside of ``advance()``.
     var series: StepSeries?
+    /// `nil` once the channel is closed.
+    private(set) var seriesResponses: SeriesResponses?
     var usage = Usage()
     /// `nil` unless this is the atomic port.
     let databaseLine: DatabaseLine?
-    private let turns: ConnectionTurns
+    let turns: ConnectionTurns
     let output: ReplyOutput = ReplyOutput()
     /// Whether the client may repeat the last command that was skipped, so that later ones must not overtake it.
     private var mayRepeatSkipped: Bool = false
@@ -118,10 +120,10 @@ final class RedisConnection: ChannelDuplexHandler {
                 break
             } else if let work = pipeline.nextWork(unsentBytes: output.unsentBytes) {
                 burst += 1
-                if mayCollect, collect(work, on: context.eventLoop) { continue }
+                if mayCollect, collect(work) { continue }
                 // After requests of different kinds, further series would probably be too short to save anything.
                 if series != nil { mayCollect = false }
-                passSeriesToGate(on: context.eventLoop)
+                passSeriesToGate()
                 startWork(work, on: context.eventLoop)
             } else if accepted == Pipeline.windowLimits.upperBound || output.buffer.readableBytes >= Pipeline.byteTarget
             {
@@ -133,7 +135,7 @@ final class RedisConnection: ChannelDuplexHandler {
                 accepted += 1
             }
         }
-        passSeriesToGate(on: context.eventLoop)
+        passSeriesToGate()
         // After the loop, so that all commands that have arrived share a request.
         if self.context != nil { databaseLine?.advance(self, on: context.eventLoop) }
         if accepted > 0 {
@@ -215,6 +217,7 @@ final class RedisConnection: ChannelDuplexHandler {
                 beginTally(of: pending)
                 pipeline.append(pending)
             }
+            parser.reuse(consume arguments)
             chargeLargeAmounts()
             if session.hasQuit { phase = .draining }
             return true
@@ -236,7 +239,7 @@ final class RedisConnection: ChannelDuplexHandler {
     /// Asks for room for the command that is arriving, once. A stranger's is too large anyway.
     private func announceLargeCommand() {
         guard largeCommand == .none, session.login.caller?.principal != .stranger, let line, let context else { return }
-        passSeriesToGate(on: context.eventLoop)
+        passSeriesToGate()
         largeCommand = .waiting
         let decide: @Sendable (WaitingLine.Passage<Void>) -> Void = {
             [bound = NIOLoopBound(self, eventLoop: context.eventLoop)] in bound.value.goOnWithLargeCommand($0)
@@ -319,6 +322,7 @@ extension RedisConnection {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         line = api.gate.openLine(on: context.eventLoop)
+        seriesResponses = SeriesResponses(to: self, on: context.eventLoop)
         api.clients.insert(session.client)
         api.observer?(.opened)
         beginUsage()
@@ -383,6 +387,7 @@ extension RedisConnection {
 
     private func ended() {
         guard context.take() != nil else { return }
+        seriesResponses = nil
         api.clients.remove(session.client)
         session.endSubscriptions()
         databaseLine?.interrupt(.disconnected)

@@ -1,31 +1,32 @@
+import NodeControl
 import NodeGate
 
-/// Steps of a pipeline whose requests pass the gate together.
-// Unchecked, because other threads only pass it back to its event loop.
-final class StepSeries: @unchecked Sendable {
-    let connection: RedisConnection
-    let caller: Requester?
-    private(set) var requests: RequestSeries
-    /// A step is removed with its response, so that a slow request does not keep the replies of the others in memory.
-    private var steps: [Pipeline.Step?] = []
-    private let limit: Int
+/// The requests that a connection has collected, to pass the gate together. It can be used again once it is sent.
+final class StepSeries {
+    /// The most requests in a series, if they never wait at the gate.
+    private static let usualLimit: Int = 32
 
-    init(of connection: RedisConnection, by caller: Requester?, limit: Int) {
-        self.connection = connection
-        self.caller = caller
-        self.limit = limit
-        requests = RequestSeries(capacity: limit)
-        steps.reserveCapacity(limit)
+    /// A time after the commands have arrived, and before the node gets their requests, in milliseconds since 1970.
+    private(set) var time: UInt64 = 0
+    private var requests: RequestSeries = RequestSeries()
+    private var caller: Requester?
+    private var room: Int = 0
+
+    var isFull: Bool { room <= 0 }
+
+    func begin(by caller: Requester?, for line: WaitingLine?, at time: UInt64) {
+        (self.caller, room, self.time) = (caller, line?.seriesLimit ?? Self.usualLimit, time)
     }
 
-    var isFull: Bool { steps.count >= limit }
-
-    /// Adds a step if it is like the others, and returns whether it is.
+    /// Adds the request of a step if it is like the others, and returns whether it is.
     func append(_ step: Pipeline.Step) -> Bool {
-        guard step.caller === caller, requests.append(step.request) else { return false }
-        steps.append(step)
+        guard step.caller === caller, requests.append(step.request, tag: step.tag) else { return false }
+        room -= 1
         return true
     }
 
-    func takeStep(at index: Int) -> Pipeline.Step? { steps[index].take() }
+    func send(through line: WaitingLine?, to gate: Gate, for recipient: any SeriesCaller) {
+        gate.serve(requests, in: RequestContext(via: .redis, by: caller.take(), in: line), for: recipient)
+        requests.removeAll()
+    }
 }

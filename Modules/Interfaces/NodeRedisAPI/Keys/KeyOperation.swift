@@ -38,8 +38,6 @@ struct KeyOperation {
     private(set) var isHit: Bool?
     /// Whether the connection has to end instead of sending the result.
     private(set) var endsConnection = false
-    /// The result of the ``transaction`` for the next response, if that is known already.
-    var knownResult: Reply?
     private var stage: Stage
 
     init(reading: Reading, of key: ByteBuffer, options: RequestOptions) {
@@ -100,28 +98,35 @@ struct KeyOperation {
     ///
     /// - Parameters:
     ///   - response: The node's response.
+    ///   - known: What the ``transaction`` has made of it, if there is one.
     ///   - sent: A time before the node got the request, in milliseconds since 1970.
     ///   - now: Returns the current time.
-    mutating func receive(_ response: KeyResponse, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
-        var response: KeyResponse = response
-        if case .update(let update, var delete?) = stage {
-            let step: CountedDelete.Step = delete.receive(response, now: now)
-            stage = .update(update, delete)
-            switch step {
-            case .send(let next):
-                request = next
-                return nil
-            case .done(let outcome):
-                response = outcome
-            }
+    mutating func receive(_ response: KeyResponse, known: Reply?, sentAt sent: UInt64, now: () -> UInt64) -> Reply? {
+        guard case .update(let update, var delete?) = stage else {
+            return result(of: response, known: known, sentAt: sent, now: now)
         }
+        let step: CountedDelete.Step = delete.receive(response, now: now)
+        stage = .update(update, delete)
+        switch step {
+        case .send(let next):
+            request = next
+            return nil
+        case .done(let outcome):
+            return result(of: outcome, known: nil, sentAt: sent, now: now)
+        }
+    }
+
+    private mutating func result(of response: KeyResponse, known: Reply?, sentAt sent: UInt64, now: () -> UInt64)
+        -> Reply
+    {
         if case .failed(let failure) = response { return result(after: failure) }
         if response.dot != nil { mayHaveWritten = true }
         switch stage {
         case .read(let reading):
             let object: Object = if case .found(let object) = response { object } else { Object() }
-            isHit = object.latest(at: sent) != nil
-            return knownResult.take() ?? reading.reply(for: object, at: sent, now: now)
+            let latest: Sibling? = object.latest(at: sent)
+            isHit = latest != nil
+            return known ?? reading.reply(for: object, latest: latest, at: sent, now: now)
         case .write:
             return mayHaveWritten ? .ok : Reply(.uncertain, "the node has answered a write like a read")
         case .update(let update, _):

@@ -8,9 +8,9 @@ enum Reading {
     /// The value if it is a string. A collection is an error for `GET`, and null for `MGET`.
     case string(rejectsCollections: Bool)
     /// The reply of a command for the value.
-    case command(ValueCommand, [ByteBuffer])
+    indirect case command(ValueCommand, [ByteBuffer])
     /// An array with the replies of several such commands.
-    case commands(ReadOnlyTransaction)
+    indirect case commands(ReadOnlyTransaction)
     case siblings
     /// The bytes of the key and of all of its values.
     case size(ofKey: Int)
@@ -19,15 +19,16 @@ enum Reading {
     ///
     /// - Parameters:
     ///   - object: What the read has returned.
+    ///   - latest: Its value at the time `sent`.
     ///   - sent: A time before the node got the read, by which values count as expired. Only the node may find a value
     ///     expired later than that, because it then makes sure that no slow renewal brings the value back.
     ///   - now: Returns the current time, from which a time to live counts.
-    func reply(for object: Object, at sent: UInt64, now: () -> UInt64) -> Reply {
-        let latest = object.latest(at: sent)
+    func reply(for object: Object, latest: Sibling?, at sent: UInt64, now: () -> UInt64) -> Reply {
         switch self {
         case .string(let rejectsCollections):
-            if latest?.isCollection == true { return rejectsCollections ? .wrongType : .null }
-            return .optional(latest?.value)
+            guard case .value(let bytes, let type)? = latest?.content else { return .null }
+            if type.isEmpty || ValueKind(contentType: type) == .string { return .bulk(bytes) }
+            return rejectsCollections ? .wrongType : .null
         case .command(let command, let arguments):
             var state = ProgramState(reading: latest, at: now())
             return command.run(arguments, on: &state)
@@ -74,13 +75,5 @@ extension Sibling {
     /// The value, or `nil` for a tombstone.
     var value: ByteBuffer? {
         if case .value(let bytes, _) = content { bytes } else { nil }
-    }
-
-    var isCollection: Bool {
-        if case .value(_, let type) = content {
-            !type.isEmpty && ValueKind(contentType: type) != .string
-        } else {
-            false
-        }
     }
 }

@@ -3,8 +3,8 @@ struct TokenIndex: ~Copyable {
     typealias Entry = TokenTree.Entry
     typealias Position = TokenTree.Position
 
-    /// The number of records below which the index stays in the processor's caches.
-    static let cachedRecordLimit = 1 << 15
+    /// The number of records below which the index stays in the processor's caches, beside the requests.
+    static let cachedRecordLimit = 1 << 11
     /// How many tokens to prefetch together. With this many, the first have arrived when the last are requested.
     static let prefetchCount = 32
 

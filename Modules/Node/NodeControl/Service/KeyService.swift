@@ -19,4 +19,18 @@ package protocol KeyService: Sendable {
     /// Calls `completion` once, on any thread, no later than the request's deadline.
     func perform(
         _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void)
+
+    /// Does the same for requests that have arrived together, outside of any trace.
+    func perform(_ series: ArraySlice<TaggedRequest>, via interface: RequestInterface, for caller: any SeriesCaller)
+}
+
+extension KeyService {
+    /// Performs each request by itself.
+    package func perform(
+        _ series: ArraySlice<TaggedRequest>, via interface: RequestInterface, for caller: any SeriesCaller
+    ) {
+        for row in series {
+            perform(row.request, via: interface) { [tag = row.tag] in caller.receive([TaggedResponse($0, tag: tag)]) }
+        }
+    }
 }

@@ -3,7 +3,7 @@ import Coordinator
 import RPCFraming
 import StateMachines
 
-/// Every message about one key enters its shard here.
+/// Every message of another node about one key enters its shard here.
 extension RequestEvent {
     /// Decodes a request about one key, at a time that may be wrong. Sets `trace` if it has a trace context.
     package init(

@@ -83,6 +83,10 @@ package struct RequestShard: StateMachine {
         return next
     }
 
+    /// Returns what a driver reads after each turn. It has the access of a change, because any other access through a
+    /// class would copy the shard, which is large.
+    package mutating func summary() -> (workCount: Int, nextDeadline: Instant?) { (workCount, nextDeadline) }
+
     /// Returns the sender of the request for which the shard has made a call, or `nil` if that request is over or is
     /// one that this node serves as a replica. O(1).
     package func caller(of call: CallID) -> Caller? {
@@ -119,6 +123,20 @@ package struct RequestShard: StateMachine {
         _ event: consuming RequestEvent, at now: Instant, into effects: inout Effects<RequestEffect>
     ) {
         var context: ShardContext = open(effects, at: now)
+        handle(event, &context)
+        effects = close(context)
+    }
+
+    /// Takes all events of a batch, and handles them as if each were received at the same time.
+    package mutating func receive(
+        all events: inout Effects<RequestEvent>, at now: Instant, into effects: inout Effects<RequestEffect>
+    ) {
+        var context: ShardContext = open(effects, at: now)
+        events.drain { handle($0, &context) }
+        effects = close(context)
+    }
+
+    private mutating func handle(_ event: consuming RequestEvent, _ context: inout ShardContext) {
         switch consume event {
         case .request(let request, let caller):
             serve(request, of: caller, &context)
@@ -130,12 +148,13 @@ package struct RequestShard: StateMachine {
             notSent(call, &context)
         case .reached(let node):
             down.remove(node)
+            context.down = down
             forwards.reached(node)
         case .lost(let node):
             // Requests do not use the node until it is connected again, or a new view arrives.
             down.insert(node)
-            puts.doubt.noteDisturbance(at: now)
-            context = open(close(context), at: now)
+            context.down = down
+            puts.doubt.noteDisturbance(at: context.now)
             failCalls(to: { $0.position(of: node).map { PositionSet($0) } ?? [] }, &context)
         case .loaded(let call, let result):
             loaded(call, result, &context)
@@ -148,15 +167,14 @@ package struct RequestShard: StateMachine {
         case .committed(let call, let failure):
             committed(call, failure, &context)
         case .viewChanged(let next):
-            puts.doubt.leave(view, at: now)
+            puts.doubt.leave(view, at: context.now)
             (view, down) = (next, DownNodes())
-            context = open(close(context), at: now)
+            (context.view, context.down) = (view, down)
             adoptView(&context)
         case .atomic(let event):
             atomics.handle(event, &context)
         }
         if !context.referrals.isEmpty { followReferrals(&context) }
-        effects = close(context)
     }
 
     /// Handles the alarms that are due: ends requests at their deadline, hedges slow reads, uses fallbacks for replicas
@@ -189,41 +207,46 @@ package struct RequestShard: StateMachine {
 
     // MARK: - The beginning of a request
 
-    private mutating func serve(_ request: KeyRequest, of caller: Caller, _ context: inout ShardContext) {
-        guard (1...RequestLimits.keyBytes).contains(request.key.readableBytes) else {
-            let isEmpty: Bool = request.key.readableBytes == 0
-            let failure: RequestFailure =
-                isEmpty ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
-            return context.emit(.reply(.failed(failure), to: caller))
-        }
-        let (now, deadline): (Instant, Instant) = (context.now, context.deadline(after: request.timeout))
-        switch request {
+    private mutating func serve(_ request: consuming KeyRequest, of caller: Caller, _ context: inout ShardContext) {
+        let now: Instant = context.now
+        switch consume request {
         case .get(var get):
+            guard context.admit(get.key, of: caller) else { return }
             if configuration.read == .local { get.options.readLocallyByDefault() }
-            begin(Read(get, for: .caller(caller), began: now, deadline: deadline), &context)
+            let deadline: Instant = context.deadline(after: get.options.timeout)
+            begin(Read(consume get, for: .caller(caller), began: now, deadline: deadline), &context)
         case .put(var put):
+            guard context.admit(put.key, of: caller) else { return }
             if configuration.write == .local { put.options.writeLocallyByDefault() }
+            let deadline: Instant = context.deadline(after: put.options.timeout)
             route(ReceivedPut(.plain(put), of: caller, under: view, began: now, deadline: deadline), &context)
-        case .atomic(let command) where command.operation.needsVote:
+        case .atomic(let command):
+            guard context.admit(command.key, of: caller) else { return }
+            let deadline: Instant = context.deadline(after: command.timeout)
+            guard command.operation.needsVote else {
+                return route(
+                    ReceivedPut(.atomic(command), of: caller, under: view, began: now, deadline: deadline), &context)
+            }
             // The read prefers the replicas that cannot have forgotten a vote.
             var get: GetRequest = GetRequest(key: command.key)
             (get.options.readsLocally, get.isStrictForRegisters) = (configuration.read == .local, true)
             begin(
                 Read(get, for: .callerUnlessVoted(caller, command.operation), began: now, deadline: deadline), &context)
-        case .atomic(let command):
-            route(ReceivedPut(.atomic(command), of: caller, under: view, began: now, deadline: deadline), &context)
         }
     }
 
-    private mutating func begin(_ read: Read, _ context: inout ShardContext) {
+    private mutating func begin(_ read: consuming Read, _ context: inout ShardContext) {
         if let loss = view.loss(of: read.request.key) { return read.recipient.fail(with: loss, &context) }
         let token: Token = view.ring.tokenSpace.token(of: read.request.key)
         let plan: ReplicaPlan = context.plan(for: token, isLocal: read.request.options.readsLocally)
         if !plan.map.owners.isEmpty, let flaw = read.request.options.flawOfRead(owners: plan.map.owners.count) {
             return read.recipient.fail(with: flaw, &context)
         }
-        if confirmations.begin(read, token: token, under: plan, &gets, &context) { return }
-        gets.begin(read, token: token, under: plan, &context)
+        if let holders = confirmations.holders(for: read, under: plan, &gets, context) {
+            confirmations.begin(read, token: token, under: plan, at: holders, hedge: gets.hedge.delay, &context)
+        } else {
+            gets.begin(read, token: token, under: plan, &context)
+        }
     }
 
     /// Chooses the coordinator of a write, and passes the write to it.

@@ -21,11 +21,11 @@ enum Referral {
     case notRecovered(SlotID, RequestFailure)
 }
 
-/// What the parts of a shard share while it handles one event, and where their effects go.
+/// What the parts of a shard share while it handles a batch of events, and where their effects go.
 struct ShardContext: ~Copyable {
     let configuration: ShardConfiguration
-    let view: ClusterView
-    let down: DownNodes
+    var view: ClusterView
+    var down: DownNodes
     let now: Instant
     /// The store's count at its last read. If the view's is lower, the copy is unvouched.
     let forgettings: UInt64
@@ -47,6 +47,15 @@ struct ShardContext: ~Copyable {
     }
 
     func plan(for put: ReceivedPut) -> ReplicaPlan { plan(for: put.token, isLocal: put.options.writesLocally) }
+
+    /// Returns whether a client's key has a valid length. If not, fails its request.
+    mutating func admit(_ key: ByteBuffer, of caller: Caller) -> Bool {
+        if (1...RequestLimits.keyBytes).contains(key.readableBytes) { return true }
+        let failure: RequestFailure =
+            key.readableBytes == 0 ? .invalid("the key is empty") : .tooLarge(limit: RequestLimits.keyBytes)
+        emit(.reply(.failed(failure), to: caller))
+        return false
+    }
 
     // MARK: - Times
 
@@ -95,7 +104,7 @@ struct ShardContext: ~Copyable {
     mutating func countRequest() { busyReporter.countRequest(at: now, into: &effects) }
 
     /// Sends a client the response to its read.
-    mutating func reply(_ response: KeyResponse, toReader caller: Caller) {
+    mutating func reply(_ response: consuming KeyResponse, toReader caller: Caller) {
         if case .failed = response {} else { countRequest() }
         emit(.reply(response, to: caller))
     }

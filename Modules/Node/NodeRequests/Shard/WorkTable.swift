@@ -10,6 +10,7 @@ package struct WorkTable<Work> {
     }
 
     package var count: Int { slots.count }
+    var isFull: Bool { slots.isFull }
     package var nextAlarm: Instant? { alarms.earliest }
     package var ids: [SlotID] { slots.ids }
 

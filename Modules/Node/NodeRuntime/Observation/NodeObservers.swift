@@ -49,6 +49,11 @@ package struct NodeObservers: Sendable {
         }
     }
 
+    /// Passes an answered request to every subscriber. Without one, it makes no observation of it, which is large.
+    func observe(_ request: AnsweredRequest) {
+        if subscribers.isEmpty { metrics?.record(request) } else { observe(.request(request)) }
+    }
+
     /// Passes an observation of the state machines or of the store to every subscriber.
     func observe(_ observation: NodeObservation) {
         observe(.node(observation))

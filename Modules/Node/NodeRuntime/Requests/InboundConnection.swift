@@ -1,3 +1,4 @@
+import Causality
 import Coordinator
 import Gossip
 import KeyQueries
@@ -185,7 +186,7 @@ final class InboundConnection: RPCConnectionDelegate {
         switch frame.kind {
         case .keys: return try queries.begin(frame, for: caller, in: client) { fail(frame, $0) }
         case .reads where isPeer:
-            return shard.serve(bundle: try ReadBundles.unpack(reads: payload), over: id)
+            return try shard.serve(bundle: payload, over: id)
         case .member where isPeer:
             return control.receive(query: .asked(try MemberQuestion(decoding: &payload), by: caller))
         case .group where isPeer:
@@ -207,22 +208,20 @@ final class InboundConnection: RPCConnectionDelegate {
         default: break
         }
         switch try RequestRoute(to: frame.kind, ofPeer: isPeer) {
+        case .shard where frame.kind == .request:
+            var trace: TraceCarrier?
+            let request: KeyRequest = try KeyRequest(decoding: &payload, trace: &trace)
+            do {
+                try service.gate.check(request, in: client)
+            } catch {
+                return fail(frame, error.failure)
+            }
+            enter(request, id: frame.requestID, trace: trace)
         case .shard:
             var trace: TraceCarrier?
-            // This precedes the time by which a read judges expiry, so the response removes no value that the read has
-            // found alive.
-            let arrival = Clock.now()
-            let event = try RequestEvent(question: frame, over: id, at: shard.commonTime, trace: &trace)
-            if case .request(let request, _) = event {
-                do {
-                    try service.gate.check(request, in: client)
-                } catch {
-                    return fail(frame, error.failure)
-                }
-                return enter(request, id: frame.requestID, trace: trace, at: arrival)
-            }
+            let event = try RequestEvent(question: frame, over: id, at: shard.storage.time.read(), trace: &trace)
             shard.tracing?.begin(event, with: trace)
-            shard.handle(event, at: arrival)
+            shard.add(event)
         case .control:
             // Of these requests, a client may only send that for statistics.
             guard isPeer || admit(ClientOperation(.status), of: frame) else { return }
@@ -234,34 +233,41 @@ final class InboundConnection: RPCConnectionDelegate {
     }
 
     /// Passes a client's request to the shard when the node has room for it.
-    private func enter(_ request: KeyRequest, id requestID: UInt64, trace: TraceCarrier?, at arrival: Instant) {
-        guard let line else { return begin(request, id: requestID, by: nil, trace: trace, at: arrival) }
+    private func enter(_ request: KeyRequest, id requestID: UInt64, trace: TraceCarrier?) {
+        guard let line else { return begin(request, id: requestID, by: nil, trace: trace) }
         let passage: WaitingLine.Passage<WaitingLine.Pass>? = line.enter(request, in: client) {
-            { [bound = NIOLoopBound(self, eventLoop: connection.eventLoop), shard] passage, request in
-                let arrival: Instant = Clock.now()
-                let request: KeyRequest = request.withFixedExpiry(at: shard.commonTime)
-                bound.value.begin(request, id: requestID, by: passage, trace: trace, at: arrival)
+            { [bound = NIOLoopBound(self, eventLoop: connection.eventLoop)] passage, request in
+                bound.value.begin(request, id: requestID, by: passage, trace: trace)
                 bound.value.readOn()
             }
         }
-        if let passage { return begin(request, id: requestID, by: passage, trace: trace, at: arrival) }
+        if let passage { return begin(request, id: requestID, by: passage, trace: trace) }
         if line.isFull { connection.holdInput() }
     }
 
     private func begin(
         _ request: KeyRequest, id requestID: UInt64, by passage: WaitingLine.Passage<WaitingLine.Pass>?,
-        trace: TraceCarrier?,
-        at arrival: Instant
+        trace: TraceCarrier?
     ) {
-        let caller: Caller = .connection(id, requestID: requestID)
+        let pass: WaitingLine.Pass?
         switch passage {
         case .refused(let failure): return refuse(requestID, of: .request, failure)
-        // If the client uses an ID again too early, the shard cannot tell the two responses apart.
-        case .open(let pass): shard.passes.updateValue(pass, forKey: caller)?.finish(with: .absent)
-        case nil: break
+        case .open(let given): pass = given
+        case nil: pass = nil
         }
-        shard.tracing?.begin(.request(request, from: caller), with: trace)
-        shard.handle(request, from: caller, via: .rpc, at: arrival)
+        let arrival: Instant = Clock.now()
+        let wall: UInt64 = shard.storage.time.milliseconds(at: arrival)
+        let recipient: ClientCalls.Recipient = .completion { [shard, id] response in
+            pass?.finish(with: response)
+            shard.inbound[id]?.reply(response.ended(at: wall), requestID: requestID)
+        }
+        shard.add(request, via: .rpc, for: recipient, at: arrival) { caller in
+            shard.tracing?.begin(.request(request, from: caller), with: trace)
+        }
+    }
+
+    private func reply(_ response: KeyResponse, requestID: UInt64) {
+        if reply(kind: .request, requestID: requestID, { response.encode(into: &$0) }) { shard.flushLater(self) }
     }
 
     private func announce(_ header: FrameHeader, length: Int) {
@@ -294,6 +300,18 @@ final class InboundConnection: RPCConnectionDelegate {
         } catch {
             fail(frame, error.failure)
             return false
+        }
+    }
+}
+
+extension KeyResponse {
+    /// Removes expired values by the common time, so that the result does not depend on the client's clock. The time is
+    /// that of the request's arrival, by which a read judges expiry too: a lock that has expired since may be renewed.
+    fileprivate func ended(at arrival: UInt64) -> KeyResponse {
+        switch self {
+        case .found(let object): .found(object.ended(at: arrival))
+        case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: arrival))
+        case .written, .returned, .absent, .failed: self
         }
     }
 }

@@ -28,7 +28,7 @@ extension ShardRunner {
     func adopt(_ view: ClusterView, completion: @escaping @Sendable () -> Void) {
         eventLoop.execute {
             self.peerEndpoints.update(from: view, on: self.peers)
-            self.handle(.viewChanged(view))
+            self.add(.viewChanged(view))
             self.finishBatch()
             completion()
         }
@@ -46,40 +46,40 @@ extension ShardRunner {
         _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
         let context: ServiceContext? = tracing == nil ? nil : ServiceContext.current
-        if eventLoop.inEventLoop, takesCallsAtOnce {
-            passToShard(request, via: interface, in: context, completion: completion)
-            return finishBatchSoon()
+        let call = LocalCall(
+            request: request, interface: interface, context: context, recipient: .completion(completion))
+        guard eventLoop.inEventLoop, takesCallsAtOnce else { return post(CollectionOfOne(call)) }
+        add(call, at: Clock.now())
+        finishBatchSoon()
+    }
+
+    /// Does the same for requests that have arrived together.
+    func serve(_ series: ArraySlice<TaggedRequest>, via interface: RequestInterface, for caller: any SeriesCaller) {
+        guard eventLoop.inEventLoop, takesCallsAtOnce else {
+            return post(
+                series.map {
+                    LocalCall(
+                        request: $0.request, interface: interface, context: nil, recipient: .series(caller, tag: $0.tag)
+                    )
+                })
         }
-        let call = LocalCall(request: request, interface: interface, context: context, completion: completion)
-        let isTaken = inbox.withLock { inbox in
-            guard inbox.isOpen else { return false }
-            if inbox.calls.isEmpty {
-                eventLoop.execute { self.serveInbox() }
-            }
-            inbox.calls.append(call)
-            return true
+        let arrival: Instant = Clock.now()
+        for index in series.indices {
+            add(series[index].request, via: interface, for: .series(caller, tag: series[index].tag), at: arrival)
         }
-        if !isTaken {
-            completion(.failed(.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)))
-        }
+        finishBatchSoon()
     }
 
     func prepared(_ results: [(CallID, PreparedOperation)]) {
         eventLoop.execute {
-            self.now = Clock.now()
-            for (call, result) in results {
-                self.handleNow(.prepared(call, result))
-            }
+            for (call, result) in results { self.add(.prepared(call, result)) }
             self.finishBatchSoon()
         }
     }
 
     func committed(_ calls: [CallID], _ failure: StorageFailure?) {
         eventLoop.execute {
-            self.now = Clock.now()
-            for call in calls {
-                self.handleNow(.committed(call, failure))
-            }
+            for call in calls { self.add(.committed(call, failure)) }
             self.finishBatchSoon()
         }
     }
@@ -95,6 +95,7 @@ extension ShardRunner {
     /// Closes the connections from other nodes with a farewell, if the shard has answered all their writes.
     func sayFarewell() {
         eventLoop.execute {
+            self.finishBatch()
             guard let farewell = self.machine.farewell(at: Clock.now()) else { return }
             for connection in self.inbound.values { connection.close(with: farewell) }
         }
@@ -155,17 +156,14 @@ extension ShardRunner {
         return index < shards.count ? shards[index] : nil
     }
 
-    /// Closes the connections to other nodes, and fails the requests from this process that are still in flight.
+    /// Closes the connections to other nodes, and fails the requests of clients that are still in flight.
     func stop() -> EventLoopFuture<Void> {
         // Requests that were accepted earlier are already queued on the event loop, before the following closure.
         inbox.withLock { $0.isOpen = false }
         return eventLoop.submit {
             self.isStopped = true
             self.finishBatch()
-            for slot in self.localCallers.ids {
-                self.localCallers.remove(slot)?.completion(
-                    .failed(.timeout(required: 1, available: 0, outcome: .unknown)))
-            }
+            self.calls.abandon()
             self.tracing?.stop()
             self.atomics = AtomicDriver()
             self.timer.cancel()
@@ -174,31 +172,36 @@ extension ShardRunner {
         }
     }
 
+    /// Leaves requests for the event loop, or fails them if the shard has stopped.
+    private func post(_ calls: some Sequence<LocalCall> & Sendable) {
+        let isTaken = inbox.withLock { inbox in
+            guard inbox.isOpen else { return false }
+            if inbox.calls.isEmpty {
+                eventLoop.execute { self.serveInbox() }
+            }
+            inbox.calls.append(contentsOf: calls)
+            return true
+        }
+        guard !isTaken else { return }
+        for call in calls {
+            call.recipient.receive(.failed(.unavailable(required: 1, available: 0, missing: [], outcome: .notApplied)))
+        }
+    }
+
     /// Handles the requests that have waited for the event loop.
     private func serveInbox() {
         inbox.withLock { swap(&$0.calls, &spareCalls) }
-        for call in spareCalls {
-            passToShard(call.request, via: call.interface, in: call.context, completion: call.completion)
-        }
+        let arrival: Instant = Clock.now()
+        for call in spareCalls { add(call, at: arrival) }
         spareCalls.removeAll(keepingCapacity: true)
         finishBatchSoon()
     }
 
-    private func passToShard(
-        _ request: KeyRequest, via interface: RequestInterface, in context: ServiceContext?,
-        completion: @escaping @Sendable (KeyResponse) -> Void
-    ) {
-        guard let slot = localCallers.insert(LocalCaller(completion: completion)) else {
-            return completion(.failed(.busy(retryAfterMilliseconds: 100)))
+    private func add(_ call: LocalCall, at arrival: Instant) {
+        add(call.request, via: call.interface, for: call.recipient, at: arrival) { caller in
+            if let context = call.context { tracing?.begin(call.request, from: caller, in: context) }
         }
-        if let context { tracing?.begin(request, from: .client(slot.rawValue), in: context) }
-        handle(request.withFixedExpiry(at: commonTime), from: .client(slot.rawValue), via: interface, at: Clock.now())
     }
-}
-
-/// The caller of a request from this process. A generic table would wrap a bare closure in another one.
-struct LocalCaller {
-    let completion: @Sendable (KeyResponse) -> Void
 }
 
 /// A request from this process that waits for the event loop.
@@ -206,5 +209,5 @@ struct LocalCall: Sendable {
     let request: KeyRequest
     let interface: RequestInterface
     let context: ServiceContext?
-    let completion: @Sendable (KeyResponse) -> Void
+    let recipient: ClientCalls.Recipient
 }

@@ -41,7 +41,7 @@ extension ShardRunner: RegisterClient {
     /// Handles events from any thread, as one batch.
     func handle(_ events: [AtomicEvent]) {
         eventLoop.execute {
-            for event in events { self.handle(.atomic(event)) }
+            for event in events { self.add(.atomic(event)) }
             self.finishBatchSoon()
         }
     }
@@ -56,7 +56,7 @@ extension ShardRunner: RegisterClient {
             let outcome = peers?.send(to: node, kind: .consensus, requestID: call.rawValue) {
                 exchange.encode(into: &$0)
             }
-            if outcome != .queued { pendingEvents.emit(.atomic(.answered(call, .abstains))) }
+            if outcome != .queued { events.emit(.atomic(.answered(call, .abstains))) }
         case .answer(let answer, let caller):
             guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
             if connection.reply(kind: .consensus, requestID: requestID, { buffer in answer.encode(into: &buffer) }) {
@@ -77,6 +77,6 @@ extension ShardRunner: RegisterClient {
     func submitRegisterTasks() {
         let tasks = atomics.tasks
         atomics.tasks = []
-        for rejection in storage.submit(tasks, from: self) { handle(.atomic(rejection)) }
+        for rejection in storage.submit(tasks, from: self) { events.emit(.atomic(rejection)) }
     }
 }

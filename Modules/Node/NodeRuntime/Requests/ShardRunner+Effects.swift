@@ -14,17 +14,23 @@ import StateMachines
 import Storage
 
 extension ShardRunner {
-    /// Carries out the effects, and handles the events that result from them, until neither are left.
-    func carryOutEffects() {
+    /// Passes the batch to the state machine and carries out the effects, until neither events nor effects are left.
+    func handleEvents() {
         isCarryingOut = true
         defer { isCarryingOut = false }
-        while true {
+        repeat {
+            if !events.isEmpty { passEvents() }
             effects.drain { carryOut($0) }
-            guard !pendingEvents.isEmpty else { return }
-            pendingEvents.drain { event in
-                activeTracing?.note(event)
-                machine.receive(event, at: now, into: &effects)
-            }
+        } while !events.isEmpty
+        calls.flush()
+    }
+
+    private func passEvents() {
+        now = Clock.now()
+        guard let tracing = activeTracing else { return machine.receive(all: &events, at: now, into: &effects) }
+        events.drain { event in
+            tracing.note(event)
+            machine.receive(event, at: now, into: &effects)
         }
     }
 
@@ -34,7 +40,7 @@ extension ShardRunner {
         case .send(let request, let node, let call):
             send(request, to: node, call: call)
         case .reply(let response, let caller):
-            reply(response, to: caller)
+            calls.reply(response, to: caller)
         case .answerPeer(let response, let caller):
             answerPeer(response, to: caller)
         case .load(let call, let token, let key, let known):
@@ -69,7 +75,7 @@ extension ShardRunner {
         let isSent =
             activeTracing?.send(request, to: node, call: call, of: machine, transmit) ?? transmit(as: call, trace: nil)
         if !isSent {
-            pendingEvents.emit(.notSent(call))
+            events.emit(.notSent(call))
         }
     }
 
@@ -77,21 +83,22 @@ extension ShardRunner {
         let unsent: [CallID] = bundles.sendReads { node, bytes in
             peers?.send(to: node, kind: .reads, requestID: 0) { $0.writeImmutableBuffer(bytes) } == .queued
         }
-        for call in unsent { pendingEvents.emit(.notSent(call)) }
+        for call in unsent { events.emit(.notSent(call)) }
     }
 
     /// Answers the reads of a bundle from the index. Only those whose copies differ need the state machine.
-    func serve(bundle: [(id: UInt64, read: PeerRequest)], over connection: UInt32) {
-        let (view, reader): (ClusterView, ObjectReader) = (machine.view, storage.reader)
-        for (id, read) in bundle {
-            let caller: Caller = .connection(connection, requestID: id)
-            if ReadBundles.findsSameCopy(read, in: reader, under: view) {
-                answerPeer(.same, to: caller)
-            } else {
-                pendingEvents.emit(.replicaRequest(read, from: caller))
-            }
+    func serve(bundle: ByteBuffer, over connection: UInt32) throws(DecodingFailure) {
+        defer { noteEvents() }
+        try ReadBundles.compare(reads: bundle, with: storage.reader, under: machine.view) { id in
+            bundleAnswer(to: id, over: connection)
+        } others: { id, read in
+            events.emit(.replicaRequest(read, from: .connection(connection, requestID: id)))
         }
-        handleBundle()
+    }
+
+    private func bundleAnswer(to requestID: UInt64, over connection: UInt32) {
+        if !bundles.hasRoom(forAnswerOver: connection) { sendBundledAnswers() }
+        bundles.add(answerTo: requestID, over: connection)
     }
 
     func sendBundledAnswers() {
@@ -102,69 +109,26 @@ extension ShardRunner {
     }
 
     private func answerPeer(_ response: PeerResponse, to caller: Caller) {
-        if bundles.takes(response), case .connection(let id, let requestID) = caller {
-            if !bundles.hasRoom(forAnswerOver: id) { sendBundledAnswers() }
-            return bundles.add(answerTo: requestID, over: id)
-        }
-        guard case .connection(let id, let requestID) = caller, let connection = inbound[id] else { return }
+        guard case .connection(let id, let requestID) = caller else { return }
+        if bundles.takes(response) { return bundleAnswer(to: requestID, over: id) }
+        guard let connection = inbound[id] else { return }
         if connection.reply(kind: .replica, requestID: requestID, { response.encode(into: &$0) }) {
             unflushed.append(connection)
         }
     }
 
-    /// Sends a response to a client: in this process, or over an RPC connection.
-    private func reply(_ response: KeyResponse, to caller: Caller) {
-        // Not `now`, which has not advanced if the request was served from memory.
-        let end = Clock.now()
-        let request = pendingRequests.finish(caller, with: response, at: end)
-        if let request {
-            observers.observe(.request(request))
-            if case .found(let object) = response, let read = SiblingRead(of: object, at: commonTime.wall) {
-                observers.observe(.siblings(read))
-            }
-        }
-        switch caller {
-        case .client(let slot):
-            localCallers.remove(SlotID(rawValue: slot))?.completion(response)
-        case .connection(let id, let requestID):
-            passes.removeValue(forKey: caller)?.finish(with: response)
-            guard let connection = inbound[id] else { return }
-            let isUnflushed = connection.reply(kind: .request, requestID: requestID) {
-                withoutExpiredValues(response, began: end.advanced(byNanoseconds: -(request?.nanoseconds ?? 0)))
-                    .encode(into: &$0)
-            }
-            if isUnflushed {
-                unflushed.append(connection)
-            }
-        }
-    }
-
-    /// Removes expired values by the common time, so that the result does not depend on the client's clock. The time is
-    /// that of the request's arrival: a lock that has expired since may still be renewed.
-    private func withoutExpiredValues(_ response: KeyResponse, began: Instant) -> KeyResponse {
-        func arrival() -> UInt64 {
-            let now = storage.time.milliseconds()
-            return now - min(now, UInt64(max(began.nanoseconds(to: Clock.now()), 0) + 999_999) / 1_000_000)
-        }
-        return switch response {
-        case .found(let object): .found(object.ended(at: arrival()))
-        case .written(let dot, let object?): .written(dot: dot, object: object.ended(at: arrival()))
-        case .written, .returned, .absent, .failed: response
-        }
-    }
-
     /// Reads some objects that are in memory, and handles them. Another thread reads the others from the disk.
     func performReads() {
-        reads.performSome(on: storage.reader, into: &pendingEvents) { read in
+        reads.performSome(on: storage.reader, into: &events) { read in
             storage.read(token: read.token, key: read.key) { [call = read.call] result in
                 self.eventLoop.execute {
                     self.machine.note(forgettings: self.storage.reader.forgettings, into: &self.effects)
-                    self.handle(.loaded(call, result))
+                    self.add(.loaded(call, result))
                     self.finishBatch()
                 }
             }
         }
         machine.note(forgettings: storage.reader.forgettings, into: &effects)
-        carryOutEffects()
+        handleEvents()
     }
 }

@@ -17,12 +17,15 @@ import Synchronization
 /// Drives one request shard on an event loop: the inbound connections of that loop, connections to the other nodes, and
 /// a timer.
 ///
-/// Events are handled in batches: everything that one turn of the event loop delivers, from all sockets and from the
-/// store. Each event is passed to the state machine in turn. At the end of the batch, the local copies are read, the
-/// store gets all operations at once, and each connection with new data is flushed.
+/// It collects the events that one turn of the event loop delivers, from all sockets and from the store, and the state
+/// machine gets them as a batch. Then the local copies are read, the store gets all operations at once, and each
+/// connection with new data is flushed. So the code of each step stays in the processor's caches for all requests.
 // Unchecked, because everything except `eventLoop`, `inbox` and `workCount` is only used on that event loop.
 // The methods in ShardRunner+AnyThread.swift switch to it first.
 final class ShardRunner: @unchecked Sendable {
+    /// The number of events from which a batch is handled before the end of its turn, which bounds their memory.
+    private static let batchLimit: Int = 128
+
     let eventLoop: any EventLoop
     let storage: StorageRunner
     let observers: NodeObservers
@@ -34,15 +37,13 @@ final class ShardRunner: @unchecked Sendable {
     var machine: RequestShard
     var effects = Effects<RequestEffect>(capacity: 64)
     var timer = DeadlineTimer()
-    /// The time of the last event. Events that arrive together have the same time, because reading the clock for each
-    /// would take longer than handling some of them.
+    /// The time at which the state machine has last run.
     var now = Instant.zero
     var peers: PeerConnections?
-    /// Events that result from effects. They are handled after all effects have been carried out. Not an array, because
-    /// that would copy each event when it is handled.
-    var pendingEvents = Effects<RequestEvent>()
+    /// The next batch. Not an array, because that would copy each event when it is handled.
+    var events = Effects<RequestEvent>(capacity: 64)
     var reads: LocalReads = LocalReads()
-    var bundles: ReadBundles = ReadBundles()
+    let bundles: ReadBundles = ReadBundles()
     var operations: [StoreQueue.Operation] = []
     var atomics = AtomicDriver()
     /// Reports for the control plane, sent once the operations of the batch are in the store's queue. So any storage
@@ -51,11 +52,7 @@ final class ShardRunner: @unchecked Sendable {
     var inbound: [UInt32: InboundConnection] = [:]
     private var lastInbound: UInt32 = 0
     var unflushed: [InboundConnection] = []
-    /// The completions of requests from this process: HTTP, Redis, and programs that embed the node.
-    var localCallers = SlotTable<LocalCaller>(capacity: 1 << 16)
-    var pendingRequests: PendingRequests
-    /// The passes of the requests that have come over RPC.
-    var passes: [Caller: WaitingLine.Pass] = [:]
+    let calls: ClientCalls
     var peerEndpoints = PeerEndpoints()
     var idleCallback: (@Sendable () -> Void)?
     /// The requests from this process that wait for the event loop, and whether more are accepted. That can be read on
@@ -71,8 +68,8 @@ final class ShardRunner: @unchecked Sendable {
     private var isFinishScheduled: Bool = false
     var isCarryingOut: Bool = false
     var isStopped: Bool = false
-    /// The time of the batch's first event.
-    var batchBegan: Instant?
+    /// The time of the turn's first event.
+    private var batchBegan: Instant?
     /// The answers of other nodes in this batch.
     private var answers: PeerAnswers = PeerAnswers()
     /// Whether the node had too much work at the end of the last batch.
@@ -83,7 +80,7 @@ final class ShardRunner: @unchecked Sendable {
         control: @escaping @Sendable (ControlEvent) -> Void, observers: NodeObservers, tracer: RequestTracer?
     ) {
         self.index = UInt32(index)
-        pendingRequests = PendingRequests(shard: index)
+        calls = ClientCalls(shard: index, observers: observers, time: storage.time)
         self.machine = machine
         self.eventLoop = eventLoop
         self.storage = storage
@@ -111,69 +108,64 @@ final class ShardRunner: @unchecked Sendable {
         inbound[id] = nil
     }
 
-    /// The common time of the members.
-    var commonTime: CommonTime { storage.time.read() }
-
     /// Whether a caller on the event loop needs no inbox. A call from inside a completion does need it.
     var takesCallsAtOnce: Bool { !isCarryingOut && !isStopped }
 
     /// The spans of the shard while it has traced requests.
     var activeTracing: ShardTracing? { tracing?.isActive == true ? tracing : nil }
 
-    /// Passes an event to the state machine, and carries out the effects.
-    func handle(_ event: consuming RequestEvent, at time: Instant = Clock.now()) {
-        now = time
-        handleNow(event)
+    /// Adds an event to the batch. The caller has to finish that, now or soon.
+    func add(_ event: consuming RequestEvent) {
+        events.emit(event)
+        noteEvents()
     }
 
-    /// Does the same for a request. Only that of a client is observed.
-    func handle(_ request: consuming KeyRequest, from caller: Caller, via interface: RequestInterface, at time: Instant)
-    {
-        if case .groups = interface {
-            observers.count(.internalRequest)
-        } else {
-            pendingRequests.note(request, from: caller, via: interface, at: time)
-        }
-        handle(.request(request, from: caller), at: time)
+    /// Adds a client's request to the batch. `trace` gets its name before the shard does.
+    func add(
+        _ request: KeyRequest, via interface: RequestInterface, for recipient: ClientCalls.Recipient,
+        at arrival: Instant, trace: (Caller) -> Void = { _ in }
+    ) {
+        guard let caller = calls.add(request, via: interface, for: recipient, at: arrival) else { return }
+        trace(caller)
+        add(.request(request.withFixedExpiry(at: storage.time.read(at: arrival)), from: caller))
     }
 
-    /// Passes an event to the state machine that has arrived together with the last one.
-    func handleNow(_ event: consuming RequestEvent) {
-        if batchBegan == nil { batchBegan = now }
-        activeTracing?.note(event)
-        machine.receive(event, at: now, into: &effects)
-        carryOutEffects()
-    }
-
-    /// Handles the events of a frame of ``ReadBundles``, which are among the pending ones.
-    func handleBundle() {
-        now = Clock.now()
-        if batchBegan == nil { batchBegan = now }
-        carryOutEffects()
+    /// Notes that the batch may have grown, and handles it if it is full.
+    func noteEvents() {
+        if batchBegan == nil { batchBegan = Clock.now() }
+        if events.count >= Self.batchLimit { handleEvents() }
     }
 
     /// Ends the batch after the other events of this turn of the event loop.
+    ///
+    /// The connections of clients begin their requests in tasks of their own, which the first step lets pass. So their
+    /// requests share the turn's one write to each peer, and its one submission to the store.
     func finishBatchSoon() {
         guard !isFinishScheduled else { return }
         isFinishScheduled = true
         eventLoop.assumeIsolatedUnsafeUnchecked().execute {
-            self.isFinishScheduled = false
-            self.finishBatch()
+            self.handleEvents()
+            self.eventLoop.assumeIsolatedUnsafeUnchecked().execute {
+                self.isFinishScheduled = false
+                self.finishBatch()
+            }
         }
     }
 
     /// Ends a batch of events: performs its reads, submits its writes, and flushes every connection with new data.
     func finishBatch() {
+        handleEvents()
         // If the store rejects an operation, the state machine may emit others, such as hints. This loop ends, because
         // no request repeats an operation that was rejected for the same reason.
         while !reads.isEmpty || !operations.isEmpty || !atomics.tasks.isEmpty || bundles.hasReads {
             while !reads.isEmpty { performReads() }
             if bundles.hasReads {
                 sendBundledReads()
-                carryOutEffects()
+                handleEvents()
             }
             if !operations.isEmpty { submitOperations() }
             if !atomics.tasks.isEmpty { submitRegisterTasks() }
+            handleEvents()
         }
         sendBundledAnswers()
         if atomics.hasMail { atomics.deliverMail() }
@@ -183,19 +175,20 @@ final class ShardRunner: @unchecked Sendable {
             }
             transferCauses.removeAll(keepingCapacity: true)
         }
-        workCount.store(machine.workCount, ordering: .relaxed)
+        let summary: (workCount: Int, nextDeadline: Instant?) = machine.summary()
+        workCount.store(summary.workCount, ordering: .relaxed)
         for connection in unflushed {
             connection.flush()
         }
         unflushed.removeAll(keepingCapacity: true)
         peers?.flush()
-        let deadline: Instant? = isStopped ? nil : machine.nextDeadline.orEarlier(tracing?.nextSweep)
+        let deadline: Instant? = isStopped ? nil : summary.nextDeadline.orEarlier(tracing?.nextSweep)
         timer.arm(at: deadline, now: now, on: eventLoop) { self.expire() }
         if let began = batchBegan.take() {
             let turn: Turn = .eventLoop(exchange(&answers, with: PeerAnswers()))
             isCongested = storage.traffic?.end(turn, lasting: began.nanoseconds(to: Clock.now())) ?? false
         }
-        if let completion = idleCallback, machine.workCount == 0 {
+        if let completion = idleCallback, summary.workCount == 0 {
             idleCallback = nil
             completion()
         }
@@ -206,15 +199,17 @@ final class ShardRunner: @unchecked Sendable {
         operations = []
         operations.reserveCapacity(batch.count)
         for (call, refusal) in storage.submit(batch, from: self) {
-            handle(.prepared(call, .refused(refusal)))
+            events.emit(.prepared(call, .refused(refusal)))
         }
     }
 
     private func expire() {
         timer.cancel()
+        // An answer that has arrived is not late.
+        handleEvents()
         now = Clock.now()
         machine.expire(at: now, into: &effects)
-        carryOutEffects()
+        handleEvents()
         activeTracing?.sweep(at: now, of: machine)
         finishBatchSoon()
     }
@@ -230,16 +225,16 @@ extension ShardRunner: PeerConnectionsDelegate {
         if frame.kind == .reads, frame.flags.contains(.reply) {
             ReadBundles.unpack(answers: frame.payload) { call in
                 answers.count(isCongested: frame.flags.contains(.congestion))
-                pendingEvents.emit(.replicaResponse(call, .same))
+                events.emit(.replicaResponse(call, .same))
             }
-            return handleBundle()
+            return noteEvents()
         }
         guard frame.flags.contains(.reply), frame.kind == .replica || frame.kind == .consensus else { return }
         if frame.kind == .replica, CallID(rawValue: frame.requestID).holdsUpClient {
             answers.count(isCongested: frame.flags.contains(.congestion))
         }
         var flaw: String?
-        handle(RequestEvent(answer: frame, flaw: &flaw))
+        add(RequestEvent(answer: frame, flaw: &flaw))
         if let flaw { observers.observe(.unreadable("\(peer): \(flaw)")) }
     }
 
@@ -248,12 +243,12 @@ extension ShardRunner: PeerConnectionsDelegate {
     }
 
     func peers(_ peers: PeerConnections, reached peer: NodeID) {
-        handle(.reached(peer))
+        add(.reached(peer))
         finishBatch()
     }
 
     func peers(_ peers: PeerConnections, lost peer: NodeID, reason: ConnectionCloseReason) {
-        handle(.lost(peer))
+        add(.lost(peer))
         finishBatch()
     }
 }

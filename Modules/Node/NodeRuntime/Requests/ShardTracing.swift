@@ -65,11 +65,7 @@ final class ShardTracing {
     func begin(_ event: RequestEvent, with carrier: TraceCarrier?) {
         switch event {
         case .request(let request, let caller):
-            guard let context = tracer.context(ofClient: carrier) else {
-                // Otherwise, a client could add any number of requests to a trace by using its request's ID again.
-                if isActive { forget(caller) }
-                return
-            }
+            guard let context = tracer.context(ofClient: carrier) else { return }
             let name = RequestSpan.name(of: request)
             begin(caller) { tracer.startSpan(ofOperation: name, kind: .server, in: context) }
         case .replicaRequest(let request, let caller):

@@ -60,14 +60,18 @@ final class LocalNodeService: NodeService {
     func perform(
         _ request: KeyRequest, via interface: RequestInterface, completion: @escaping @Sendable (KeyResponse) -> Void
     ) {
+        chooseShard().serve(request, via: interface, completion: completion)
+    }
+
+    func perform(_ series: ArraySlice<TaggedRequest>, via interface: RequestInterface, for caller: any SeriesCaller) {
+        chooseShard().serve(series, via: interface, for: caller)
+    }
+
+    private func chooseShard() -> ShardRunner {
         // If the caller is on an event loop, the shard of that loop avoids two switches between threads.
-        if let shard = shards.first(where: { $0.eventLoop.inEventLoop }) {
-            shard.serve(request, via: interface, completion: completion)
-        } else {
-            let index = nextShard.wrappingAdd(1, ordering: .relaxed).newValue
-            let shard = shards[Int(UInt(bitPattern: index) % UInt(shards.count))]
-            shard.serve(request, via: interface, completion: completion)
-        }
+        if let shard = shards.first(where: { $0.eventLoop.inEventLoop }) { return shard }
+        let index = nextShard.wrappingAdd(1, ordering: .relaxed).newValue
+        return shards[Int(UInt(bitPattern: index) % UInt(shards.count))]
     }
 
     /// Stores the current state for questions that come after the node has stopped.

@@ -26,16 +26,16 @@ final class ClusterTime: Sendable {
     }
 
     /// Returns the common time in milliseconds since 1970.
-    func milliseconds() -> UInt64 {
-        UInt64(max(Clock.now().nanoseconds / 1_000_000 + distance.load(ordering: .relaxed), 0))
+    func milliseconds(at now: Instant = Clock.now()) -> UInt64 {
+        UInt64(max(now.nanoseconds / 1_000_000 + distance.load(ordering: .relaxed), 0))
     }
 
     /// Returns the common time, and how far the node can vouch for it.
-    func read() -> CommonTime {
+    func read(at now: Instant = Clock.now()) -> CommonTime {
         // First, so that the time is at least as recent.
         let dispute: Int64 = dispute.load(ordering: .acquiring)
         return CommonTime(
-            milliseconds(), dispute == 0 ? .vouched : dispute < 0 ? .unchecked : .disputed(by: UInt64(dispute)))
+            milliseconds(at: now), dispute == 0 ? .vouched : dispute < 0 ? .unchecked : .disputed(by: UInt64(dispute)))
     }
 
     /// Returns a time that has certainly passed (``ClusterClock/certainTime(at:)``), in seconds since 1970, or 0 if

@@ -46,7 +46,7 @@ struct Confirmation {
     private let count: Int
 
     init(
-        of read: Read, token: Token, under plan: ReplicaPlan, asking asked: PositionSet, own: Int,
+        of read: consuming Read, token: Token, under plan: consuming ReplicaPlan, asking asked: PositionSet, own: Int,
         guessing head: RecentHeads.Head?
     ) {
         self.read = read

@@ -19,33 +19,41 @@ struct Confirmations {
 
     func caller(of slot: SlotID) -> Caller? { works[slot]?.read.recipient.caller }
 
-    /// Begins a read on its short path, and returns whether that suits it.
-    mutating func begin(
-        _ read: Read, token: Token, under plan: ReplicaPlan, _ gets: inout Gets, _ context: inout ShardContext
-    ) -> Bool {
+    /// Returns the holders that have to agree, and this node's position among them, if the short path suits a read.
+    func holders(for read: Read, under plan: ReplicaPlan, _ gets: inout Gets, _ context: borrowing ShardContext)
+        -> (asked: PositionSet, own: Int)?
+    {
         guard read.recipient.takesConfirmedCopy, read.detour != .atOtherSites, let own = plan.ownPosition
-        else { return false }
+        else { return nil }
         let requirement: QuorumRequirement = context.configuration.requirement(of: read.request, in: plan.map)
         let (available, count): (PositionSet, Int) = (plan.map.holders & plan.map.reachable, requirement.holders)
         guard available.contains(own), available.count >= count, requirement.owners == 0, requirement.primaries == 0,
             read.request.options.sloppy || requirement.replicas == 0
-        else { return false }
-        var head: RecentHeads.Head? = recentHeads.head(for: read.request, at: context.now)
-        if head != nil, context.view.isCatchingUp(plan.partition) { head = nil }
+        else { return nil }
         // A read of all holders has each of them verify its bytes, and one without a reserve also asks fallbacks.
         guard
             context.configuration.isHedging && available.count > count || plan.map.replicas.count == 1
                 || RecentHeads.suits(read.request),
-            let asked = gets.partner.choose(count, beside: own, under: plan, at: context.now)
-        else { return false }
-        let work = Confirmation(of: read, token: token, under: plan, asking: asked, own: own, guessing: head)
+            let asked = gets.partner.choose(count, beside: own, under: plan, at: context.now), !works.isFull
+        else { return nil }
+        return (asked, own)
+    }
+
+    /// Begins a read on its short path, at the holders that were just chosen for it.
+    mutating func begin(
+        _ read: consuming Read, token: Token, under plan: consuming ReplicaPlan,
+        at holders: (asked: PositionSet, own: Int), hedge delay: Int64, _ context: inout ShardContext
+    ) {
+        var head: RecentHeads.Head? = recentHeads.head(for: read.request, at: context.now)
+        if head != nil, context.view.isCatchingUp(plan.partition) { head = nil }
         var alarm: Instant = context.fallbackTime(before: read.deadline)
-        if available != asked {
-            alarm = min(alarm, context.now.advanced(byNanoseconds: gets.hedge.delay + plan.roundTrip(to: asked)))
+        if plan.map.holders & plan.map.reachable != holders.asked {
+            alarm = min(alarm, context.now.advanced(byNanoseconds: delay + plan.roundTrip(to: holders.asked)))
         }
-        guard let slot = works.insert(consume work, alarm: alarm) else { return false }
+        let work: Confirmation = Confirmation(
+            of: read, token: token, under: plan, asking: holders.asked, own: holders.own, guessing: head)
+        guard let slot = works.insert(consume work, alarm: alarm) else { preconditionFailure("the table is full") }
         works.change(slot) { $0.load(as: slot, into: &context.effects) }
-        return true
     }
 
     mutating func handle(

@@ -17,7 +17,7 @@ struct Read {
     let deadline: Instant
     var detour: Detour = .notTaken
 
-    init(_ request: GetRequest, for recipient: ReadRecipient, began: Instant, deadline: Instant) {
+    init(_ request: consuming GetRequest, for recipient: consuming ReadRecipient, began: Instant, deadline: Instant) {
         self.request = request
         self.recipient = recipient
         self.began = began

@@ -9,7 +9,7 @@ import Storage
 ///
 ///     request   for each read: its ID 8 · length 2 · a PeerRequest
 ///     reply     for each read whose copy is the same: its ID 8
-package struct ReadBundles {
+package final class ReadBundles {
     /// The size from which a frame takes nothing further.
     private static let byteTarget: Int = 16 << 10
 
@@ -39,24 +39,24 @@ package struct ReadBundles {
     }
 
     /// Adds a read. If there is no room for it, the earlier ones have to be sent first.
-    package mutating func add(_ read: PeerRequest, to node: NodeID, call: CallID) {
+    package func add(_ read: PeerRequest, to node: NodeID, call: CallID) {
         reads.node = node
         reads.calls.append(call)
-        reads.bytes.writeMultipleIntegers(call.rawValue, UInt16(0))
-        let start: Int = reads.bytes.writerIndex
-        read.encode(into: &reads.bytes)
-        reads.bytes.setInteger(UInt16(reads.bytes.writerIndex - start), at: start - 2)
+        reads.bytes.writeFields(byteLimit: 10 + read.encodedByteLimit) { writer in
+            writer.writeInteger(call.rawValue)
+            writer.writeWithLength { read.encode(into: &$0, trace: nil) }
+        }
     }
 
     /// Adds an answer, on the same condition.
-    package mutating func add(answerTo requestID: UInt64, over connection: UInt32) {
+    package func add(answerTo requestID: UInt64, over connection: UInt32) {
         if answers.bytes.readableBytes == 0 { answers.bytes.clear() }
         answers.connection = connection
         answers.bytes.writeInteger(requestID)
     }
 
     /// Passes the frame of the reads to `send`. If that returns false, returns their calls, which were not sent.
-    package mutating func sendReads(by send: (NodeID, ByteBuffer) -> Bool) -> [CallID] {
+    package func sendReads(by send: (NodeID, ByteBuffer) -> Bool) -> [CallID] {
         guard hasReads else { return [] }
         let unsent: [CallID] = send(reads.node, reads.bytes) ? [] : reads.calls
         reads.bytes.clear()
@@ -64,7 +64,7 @@ package struct ReadBundles {
         return unsent
     }
 
-    package mutating func takeAnswers() -> (connection: UInt32, bytes: ByteBuffer)? {
+    package func takeAnswers() -> (connection: UInt32, bytes: ByteBuffer)? {
         guard answers.bytes.readableBytes > 0 else { return nil }
         defer { answers.bytes.moveReaderIndex(to: answers.bytes.writerIndex) }
         return answers
@@ -74,12 +74,16 @@ package struct ReadBundles {
     package static func unpack(reads payload: ByteBuffer) throws(DecodingFailure) -> [(id: UInt64, read: PeerRequest)] {
         var (rest, reads): (ByteBuffer, [(id: UInt64, read: PeerRequest)]) = (payload, [])
         reads.reserveCapacity(payload.readableBytes / 48 + 1)
-        repeat {
-            guard let id: UInt64 = rest.readInteger(), var read = rest.readLengthPrefixedSlice(as: UInt16.self) else {
-                throw .truncated("bundle of reads")
-            }
-            reads.append((id, try PeerRequest(decoding: &read)))
-        } while rest.readableBytes > 0
+        try rest.decodeFields { (reader) throws(DecodingFailure) in
+            var trace: TraceCarrier?
+            repeat {
+                let id: UInt64 = try reader.decodeInteger("bundle of reads")
+                let byteCount: Int = Int(try reader.decodeInteger(as: UInt16.self, "bundle of reads"))
+                try reader.decodePart(of: byteCount, "bundle of reads") { (part) throws(DecodingFailure) in
+                    reads.append((id, try PeerRequest(decoding: &part, trace: &trace)))
+                }
+            } while reader.readableBytes > 0
+        }
         return reads
     }
 
@@ -89,11 +93,25 @@ package struct ReadBundles {
         while let id: UInt64 = rest.readInteger() { receive(CallID(rawValue: id)) }
     }
 
-    /// Returns whether the index alone answers a read with "the same". Any other read is for the shard.
-    package static func findsSameCopy(_ read: PeerRequest, in reader: ObjectReader, under view: ClusterView) -> Bool {
-        guard case .read(let key, let placement, let generation, let hash?) = read else { return false }
-        let token: Token = view.ring.tokenSpace.token(of: key)
-        guard let known = view.knownCopy(withHash: hash, at: token, under: placement, generation) else { return false }
-        return reader.has(known, at: token.value)
+    /// Passes the IDs of a frame's reads to `same` if the index alone shows that the copy is the reader's. The `others`
+    /// are for the shard.
+    package static func compare(
+        reads payload: ByteBuffer, with reader: ObjectReader, under view: ClusterView, same: (UInt64) -> Void,
+        others: (UInt64, PeerRequest) -> Void
+    ) throws(DecodingFailure) {
+        let reads: [(id: UInt64, read: PeerRequest)] = try unpack(reads: payload)
+        let copies: [(token: UInt64, known: KnownCopy)?] = reads.indices.map { index in
+            guard case .read(let key, let placement, let generation, let hash?) = reads[index].read else { return nil }
+            let token: Token = view.ring.tokenSpace.token(of: key)
+            return view.knownCopy(withHash: hash, at: token, under: placement, generation).map { (token.value, $0) }
+        }
+        for index in reads.indices {
+            if let tokens = (index..<reads.count).prefetchGroup({ copies[$0]?.token }) { reader.prefetch(tokens) }
+            if let copy = copies[index], reader.has(copy.known, at: copy.token) {
+                same(reads[index].id)
+            } else {
+                others(reads[index].id, reads[index].read)
+            }
+        }
     }
 }

@@ -33,8 +33,7 @@ struct Doubt {
 
     /// Notes the end of a view.
     mutating func leave(_ view: ClusterView, at now: Instant) {
-        let isWhole: Bool = view.ring.members.indices.allSatisfy { view.isReachable(at: $0) }
-        if !isWhole || !view.sick.notes.isEmpty || view.standing.awaitsComparison { noteDisturbance(at: now) }
+        if !view.reachesAll || !view.sick.notes.isEmpty || view.standing.awaitsComparison { noteDisturbance(at: now) }
     }
 
     private mutating func extend(to time: Instant) { end = max(end ?? time, time) }

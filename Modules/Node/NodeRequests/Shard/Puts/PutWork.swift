@@ -80,7 +80,7 @@ struct PutWork {
     }
 
     /// Returns the read with which this node learns what it has missed. That helps the other shards too.
-    func readOfMissed(_ context: borrowing ShardContext) -> Read {
+    private func readOfMissed(_ context: borrowing ShardContext) -> Read {
         Read(
             GetRequest(key: put.key), for: .repair(put.caller), began: context.now,
             deadline: context.deadline(after: nil))
@@ -145,7 +145,20 @@ struct PutWork {
         }
     }
 
-    func response(to outcome: PutOutcome) -> KeyResponse {
+    /// Sends the outcome. Returns whether the write has failed because this node had missed another, which it reads.
+    func reply(_ outcome: PutOutcome, _ context: inout ShardContext) -> Bool {
+        let hasMissedWrite: Bool = coordination.isReported && outcome != .written
+        if hasMissedWrite, PlantedBug.reportedWriteIsRepeated.isPlanted {
+            context.refer(.route(put))
+            return true
+        }
+        if hasMissedWrite { context.refer(.read(readOfMissed(context))) }
+        context.countRequest()
+        context.reply(response(to: outcome), to: put)
+        return hasMissedWrite
+    }
+
+    private func response(to outcome: PutOutcome) -> KeyResponse {
         guard outcome == .written, let made = local.made else { return .failed(failure(for: outcome)) }
         return put.success(made)
     }

@@ -337,21 +337,12 @@ struct Puts {
     /// Passes an event to a write, and performs the actions that its ``PutCoordination`` decides on.
     private mutating func advance(_ slot: SlotID, _ context: inout ShardContext, _ event: (inout PutWork) -> PutStep) {
         guard let step = works.change(slot, event), !step.isEmpty else { return }
-        works.change(slot) { $0.emitMessages(step, as: slot, &context) }
-        let ended: (put: ReceivedPut, response: KeyResponse, missed: Read?)? = step.reply.flatMap { outcome in
-            works.read(slot) { work in
-                let isStale: Bool = outcome != .written && work.coordination.isReported
-                return (work.put, work.response(to: outcome), isStale ? work.readOfMissed(context) : nil)
-            }
+        let hasMissedWrite: Bool? = works.change(slot) { work in
+            work.emitMessages(step, as: slot, &context)
+            guard let outcome = step.reply else { return false }
+            return work.reply(outcome, &context)
         }
+        if hasMissedWrite == true { doubt.noteMissedWrite(at: context.now) }
         if step.isFinished { works.remove(slot) }
-        guard let ended else { return }
-        if let missed = ended.missed {
-            doubt.noteMissedWrite(at: context.now)
-            if PlantedBug.reportedWriteIsRepeated.isPlanted { return context.refer(.route(ended.put)) }
-            context.refer(.read(missed))
-        }
-        context.countRequest()
-        context.reply(ended.response, to: ended.put)
     }
 }

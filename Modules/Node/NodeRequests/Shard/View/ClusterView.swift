@@ -25,6 +25,10 @@ import StateMachines
     package let sick: SickList
     package let distances: Distances
 
+    /// Whether no member is sick, and all are near.
+    let areAllQuick: Bool
+    /// Whether all members can be reached.
+    let reachesAll: Bool
     private let reachable: [Bool]
     /// The addresses that gossip uses for members, if they differ from those in the members' records. Never iterated.
     private let gossipAddresses: [NodeID: GossipAddress]
@@ -41,6 +45,7 @@ import StateMachines
     ) {
         self.distances = distances
         self.sick = sick
+        areAllQuick = sick.notes.isEmpty && distances.roundTrips.isEmpty
         self.standing = standing
         site = Site(of: own, in: ring)
         self.generation = generation
@@ -52,6 +57,7 @@ import StateMachines
             ring.members.count == 1 && ring.members[0].id == own && ring.lostPartitions == nil
             && ring.ownedCount(of: 0) == ring.configuration.partitions && ring.missingCounts == [0]
         reachable = ring.members.map { $0.id == own || !unreachable.contains($0.id) }
+        reachesAll = !reachable.contains(false)
         cutSites = ring.siteLayout.sites.filter { [reachable] site in
             !zip(ring.members, reachable).contains { $1 && $0.effectiveZone == site && $0.effectiveState != .waiting }
         }

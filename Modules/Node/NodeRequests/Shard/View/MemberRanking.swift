@@ -43,6 +43,7 @@ enum MemberRanking {
     /// Returns the holders that a read of so many does not ask first: the sick ones, and those that are much farther
     /// than enough others. No other node has to agree, so this goes by the reader's own round trips.
     static func passedOver(byReadOf count: Int, under plan: ReplicaPlan) -> PositionSet {
+        guard !plan.view.areAllQuick else { return [] }
         let sick: PositionSet = plan.view.sick.notes.isEmpty ? [] : plan.positions(where: plan.view.sick.passesOver)
         guard !plan.view.distances.roundTrips.isEmpty, !PlantedBug.readIgnoresDistance.isPlanted else { return sick }
         let well: PositionSet = (plan.map.holders & plan.map.reachable) - sick

@@ -20,10 +20,12 @@ struct ReplicaPlan {
         self.view = view
         partition = view.ring.partition(of: token)
         replicas = view.ring.replicas(of: partition)
-        var reachable = PositionSet()
-        for position in replicas.indices
-        where view.isReachable(replicas[position]) && !down.contains(view.id(of: replicas[position])) {
-            reachable.insert(position)
+        var reachable = PositionSet(first: replicas.count)
+        if !view.reachesAll || !down.isEmpty {
+            for position in replicas.indices
+            where !view.isReachable(replicas[position]) || down.contains(view.id(of: replicas[position])) {
+                reachable.remove(position)
+            }
         }
         distant = isLocal ? PositionSet(bits: view.site.outsiders(among: replicas)) : []
         map = ReplicaMap(of: replicas, without: distant, reachable: reachable)
@@ -73,7 +75,7 @@ struct ReplicaPlan {
 
     /// Returns the time in which all of these members can answer, in nanoseconds; 0 if they are near.
     func roundTrip(to positions: PositionSet) -> Int64 {
-        guard !view.distances.roundTrips.isEmpty else { return 0 }
+        guard !view.areAllQuick else { return 0 }
         return positions.reduce(0) { max($0, view.distances.roundTrip(to: node(at: $1))) }
     }
 
@@ -139,9 +141,9 @@ extension ReplicaMap {
 struct DownNodes {
     private var nodes: [NodeID] = []
 
-    func contains(_ node: NodeID) -> Bool {
-        !nodes.isEmpty && nodes.contains(node)
-    }
+    var isEmpty: Bool { nodes.isEmpty }
+
+    func contains(_ node: NodeID) -> Bool { nodes.contains(node) }
 
     mutating func insert(_ node: NodeID) {
         if !nodes.contains(node) {
