@@ -34,8 +34,9 @@ extension FuzzTarget {
         (scanned.entries, scanned.last, scanned.damage) = (states, key, [ScannedRange.Damage(token: 1, key: key)])
         var page: LogPage = LogPage(position: position, generation: .first)
         page.reports = [LogPage.Report(key: key, hash: 9, position: position)]
-        let scan: RangeScan = RangeScan(
+        var scan: RangeScan = RangeScan(
             partitions: .all(of: 8), range: KeyRange(prefix: key), isReversed: true, includesValues: true, limit: 10)
+        scan.known = [9]
 
         let queries: FuzzTarget = message([
             KeyQuery.range(RangeRequest(prefix: key, start: key, end: key, after: next)),

@@ -34,6 +34,23 @@ struct MessageTests {
         #expect(message.isRead(from: message.bytes + bytes("f0 0002 abcd")))
     }
 
+    @Test func `the known copies of a scan are an extension field of whole hashes`() {
+        var scan = RangeScan(
+            partitions: .all(of: 8), range: KeyRange(prefix: Samples.a), isReversed: false, includesValues: true,
+            limit: 1)
+        let plain = MemberQuestion.scan(scan, epoch: .zero).bytes
+        scan.known = [1, 2]
+        let question = MemberQuestion.scan(scan, epoch: .zero)
+        #expect(question.bytes == plain + bytes("31 0010 0000000000000001 0000000000000002") && question.comesBack)
+        for field in ["31 0000", "31 0009 0000000000000001 02"] {
+            #expect(question.recoding(plain + bytes(field)) == nil)
+        }
+        scan.known = Array(repeating: 7, count: RangeScan.knownLimit)
+        #expect(MemberQuestion.scan(scan, epoch: .zero).comesBack)
+        scan.known.append(7)
+        #expect(!MemberQuestion.scan(scan, epoch: .zero).comesBack)
+    }
+
     @Test(arguments: Samples.all.indices)
     func `changed bytes are rejected, or are the only encoding of another message`(index: Int) {
         let message = Samples.all[index].message

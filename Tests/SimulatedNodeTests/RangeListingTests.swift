@@ -2,6 +2,10 @@ import Causality
 import Coordinator
 import Histories
 import KeyQueries
+import NodeRequests
+import RPCFraming
+import ReplicaSync
+import Ring
 import SimulatedNode
 import StateMachines
 import Storage
@@ -22,6 +26,15 @@ import Testing
 
     private func write(_ keys: [String], in cluster: VirtualCluster) throws {
         for key in keys { _ = try cluster.put(key, key, of: 0, RequestOptions(write: .all)) }
+    }
+
+    private func keysOfScans(in effects: [NodeEffect]) -> [String] {
+        effects.flatMap { effect -> [String] in
+            guard case .answer(var frame, _) = effect, frame.kind == .member,
+                case .scanned(let scanned)? = try? MemberAnswer(decoding: &frame.payload)
+            else { return [] }
+            return scanned.entries.map { String(buffer: $0.key) }
+        }
     }
 
     @Test(arguments: [false, true])
@@ -58,6 +71,86 @@ import Testing
             let draft = RangeDraft(RangeRequest(beginsFeed: beginsFeed), read: .one, view: view)
             #expect(draft.gap?.required == (beginsFeed ? 2 : 1))
         }
+    }
+
+    @Test(arguments: [true, false])
+    func `other members send only the copies that the listing node lacks`(includesValues: Bool) throws {
+        let cluster = try VirtualCluster.resting(3)
+        try write(["a", "b", "c", "d"], in: cluster)
+        // The other two get a newer value, a delete and a new key.
+        for (key, value) in [("b", "new"), ("c", nil), ("e", "new")] {
+            let name = ByteBuffer(string: key)
+            let token = cluster.ring.tokenSpace.token(of: name).value
+            var object = try cluster.script.nodes[0].reader.read(token: token, key: name) ?? Object()
+            _ = object.write(
+                value.map { .value(ByteBuffer(string: $0), contentType: "") } ?? .tombstone,
+                timestamp: HybridTimestamp(milliseconds: cluster.script.nodes[0].time), seeing: .everythingHere,
+                as: ActorID(node: NodeID(high: 7, low: 7), epoch: 1))
+            var payload = ByteBuffer()
+            PeerRequest.store(key: name, object: object, purpose: .repair).encode(into: &payload)
+            for index in 1...2 { cluster.inject(.replica, payload, into: index) }
+        }
+        cluster.run(.milliseconds(100))
+        var sent: [String] = []
+        cluster.onEffects = { sent += keysOfScans(in: $1) }
+        let page = try #require(try cluster.ask(.range(RangeRequest(includesValues: includesValues)), of: 0).range)
+        #expect(page.entries.lines == (includesValues ? ["a=a", "b=new", "d=d", "e=new"] : ["a=", "b=", "d=", "e="]))
+        #expect(sent == ["b", "c", "e", "b", "c", "e"] && page.missing.isEmpty)
+    }
+
+    @Test(arguments: [false, true])
+    func `other members send nothing beyond the end of the listing node's scan`(isReversed: Bool) throws {
+        let cluster = try VirtualCluster.resting(3)
+        for key in ["a", "b", "c"] {
+            _ = try cluster.put(key, String(repeating: "x", count: 600_000), of: 0, RequestOptions(write: .all))
+        }
+        var sent: [String] = []
+        cluster.onEffects = { sent += keysOfScans(in: $1) }
+        let all = try pages(RangeRequest(isReversed: isReversed, includesValues: true), in: cluster)
+        #expect(all.map(\.entries.count) == [1, 1, 1] && sent.isEmpty)
+    }
+
+    @Test func `a value that has shrunk at the listing node does not count as known`() throws {
+        let view = try VirtualCluster.resting(3).script.nodes[0].view
+        var (draft, scanned) = (RangeDraft(RangeRequest(), read: .quorum, view: view), ScannedRange(generation: .first))
+        var object = Object()
+        _ = object.write(
+            .value(ByteBuffer(repeating: 1, count: 100), contentType: ""), expiry: 5000, timestamp: .zero,
+            seeing: .everythingHere, as: ActorID(node: view.own, epoch: 1))
+        let (whole, shrunk) = (ByteBuffer(string: "a"), ByteBuffer(string: "b"))
+        scanned.entries = [
+            KeyState(key: whole, object: object), KeyState(key: shrunk, object: try #require(object.shrunk(at: 9000))),
+        ]
+        let scans = draft.plan(.replicas)
+        draft.add(scanned, of: .replicas, from: scans[0].member)
+        #expect(draft.omittingKnownCopies(from: scans)[1].scan.known == [object.hash(key: whole)])
+    }
+
+    @Test func `a page does without the listing node's own store if that hangs`() throws {
+        let view = try VirtualCluster.resting(3).script.nodes[0].view
+        var lister = Lister<RangeDraft>(configuration: ListingConfiguration(), view: view)
+        var effects = Effects<Lister<RangeDraft>.Effect>()
+        func tickets(in effects: [Lister<RangeDraft>.Effect], atOwn: Bool) -> [ListingTicket] {
+            effects.compactMap {
+                if case .scan(_, let node, _, let ticket) = $0, (node == view.own) == atOwn { ticket } else { nil }
+            }
+        }
+        lister.receive(.requested(RangeRequest(), number: 1, time: 0), at: .zero, into: &effects)
+        let first = effects.takeAll()
+        #expect(first.count == 1 && tickets(in: first, atOwn: true).count == 1)
+        let alarm = try #require(lister.nextDeadline)
+        #expect(alarm == Instant.zero.advanced(by: .milliseconds(100)))
+        lister.expire(at: alarm, into: &effects)
+        var scanned = ScannedRange(generation: view.generation)
+        scanned.epoch = view.ring.epoch
+        for ticket in tickets(in: effects.takeAll(), atOwn: false) {
+            lister.receive(.answered(ticket, .answered(scanned)), at: alarm, into: &effects)
+        }
+        lister.expire(at: try #require(lister.nextDeadline), into: &effects)
+        guard case .reply(.success(let page), 1)? = effects.takeAll().last else {
+            throw Violation(.goodput, "the page waits for the own store")
+        }
+        #expect(page.missing.map(\.id) == [view.own])
     }
 
     @Test func `a page does without one member, and fails without two`() throws {

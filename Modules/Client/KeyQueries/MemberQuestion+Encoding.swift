@@ -19,6 +19,10 @@ extension MemberQuestion {
             for flag in [scan.isReversed, scan.includesValues] { buffer.writeFlag(flag) }
             buffer.writeNumber(scan.limit)
             epoch.encode(into: &buffer)
+            guard !scan.known.isEmpty else { return }
+            buffer.writeExtension(.knownCopies) { field in
+                field.writeFields(byteLimit: 8 * scan.known.count) { for hash in scan.known { $0.writeInteger(hash) } }
+            }
         case .read(let read):
             buffer.writeInteger(Tag.read.rawValue)
             if case .after(let position) = read.start {
@@ -40,12 +44,18 @@ extension MemberQuestion {
     package init(decoding buffer: inout ByteBuffer) throws(DecodingFailure) {
         switch Tag(rawValue: try buffer.decodeInteger("question")) {
         case .scan:
-            let scan: RangeScan = try RangeScan(
+            var scan: RangeScan = try RangeScan(
                 partitions: PartitionSet(decoding: &buffer),
                 range: KeyRange(start: buffer.decodeBound(), end: buffer.decodeOptionalBound()),
                 isReversed: buffer.decodeFlag("direction"), includesValues: buffer.decodeFlag("values"),
                 limit: buffer.decodeCount(limit: ListRequest.keyLimit, "limit"))
-            self = .scan(scan, epoch: try RingEpoch(decoding: &buffer))
+            let epoch: RingEpoch = try RingEpoch(decoding: &buffer)
+            try buffer.decodeExtensions("question") { (tag, field) throws(DecodingFailure) in
+                guard tag == .knownCopies else { return }
+                guard (1...RangeScan.knownLimit).contains(field.readableBytes / 8) else { throw .invalid("hashes") }
+                while let hash: UInt64 = field.readInteger() { scan.known.append(hash) }
+            }
+            self = .scan(scan, epoch: epoch)
         case .read:
             let start: LogRead.Start =
                 switch try buffer.decodeInteger(as: UInt8.self, "start") {

@@ -31,6 +31,10 @@ package struct RangeScan: Equatable, Sendable {
     package var includesValues: Bool
     /// The number of keys after which the scan ends, not counting tombstones. The member has limits of its own.
     package var limit: Int
+    /// The hashes of copies that the asker has, at most ``knownLimit``. The member need neither read nor send these.
+    package var known: [UInt64] = []
+
+    package static let knownLimit: Int = 4096
 
     package init(partitions: PartitionSet, range: KeyRange, isReversed: Bool, includesValues: Bool, limit: Int) {
         (self.partitions, self.range, self.isReversed) = (partitions, range, isReversed)
@@ -38,7 +42,8 @@ package struct RangeScan: Equatable, Sendable {
     }
 }
 
-/// The answer to a ``RangeScan``: all copies that the member has up to the key ``last``, tombstones included.
+/// The answer to a ``RangeScan``: all copies that the member has up to the key ``last``, tombstones included,
+/// and perhaps without the known ones.
 package struct ScannedRange: Equatable, Sendable {
     /// A record that cannot be read. Its key may be unknown too.
     package struct Damage: Equatable, Sendable {

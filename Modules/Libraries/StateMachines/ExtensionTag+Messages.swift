@@ -86,4 +86,6 @@ extension ExtensionTag {
     package static let origin: ExtensionTag = ExtensionTag(rawValue: 47)
     /// In a `RoutingTable`: the zone of each member.
     package static let zones: ExtensionTag = ExtensionTag(rawValue: 48)
+    /// In a `RangeScan`: the hashes of the copies that the asker has, 8 bytes each.
+    package static let knownCopies: ExtensionTag = ExtensionTag(rawValue: 49)
 }

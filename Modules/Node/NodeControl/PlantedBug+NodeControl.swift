@@ -60,6 +60,8 @@ extension PlantedBug {
     package static var quorumCountsNonVoters: PlantedBug { PlantedBug() }
     /// A page in the order of the keys goes as far as the longest scan.
     package static var rangeOutrunsAMember: PlantedBug { PlantedBug() }
+    /// A member that is told of known copies leaves out all of its own, also those that the asker lacks.
+    package static var scanOmitsUnknownCopy: PlantedBug { PlantedBug() }
     /// A feed takes a position of another run for one of this run, although the disk may have been restored.
     package static var feedIgnoresBoots: PlantedBug { PlantedBug() }
     /// A feed goes on although members have reaped what it has not read.

@@ -31,6 +31,14 @@ struct KeyMerge: Sendable {
         for reader in readers.indices { try advance(reader) }
     }
 
+    /// Reads the part of a range that comes after the closed keys.
+    init(_ tables: [KeyTable], beyondClosedKeysIn range: KeyRange, isReversed: Bool) throws(StorageFailure) {
+        let closed: KeyRange = KeyRange(prefix: ClosedKeys.prefix)
+        let rest: KeyRange? = isReversed ? range.before(closed.start) : closed.end.map(range.from)
+        let isEmpty: Bool = rest.map { !$0.contains($0.start) } ?? true
+        try self.init(isEmpty ? [] : tables, in: rest ?? range, isReversed: isReversed)
+    }
+
     var isAtEnd: Bool { heads.isEmpty }
 
     mutating func next() throws(StorageFailure) -> KeyTable.Entry? {

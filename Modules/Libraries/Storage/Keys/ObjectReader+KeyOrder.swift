@@ -16,6 +16,8 @@ extension ObjectReader {
 
     /// The number of keys that one search looks at, including those that are gone or not wanted.
     private static let searchLimit: Int = 1 << 16
+    /// The number of keys that one search returns, including deleted ones.
+    private static let foundLimit: Int = 4096
     /// The number of keys beyond which a prefix is not worth collecting from the tables.
     private static let collectionLimit: Int = 1 << 18
 
@@ -32,20 +34,25 @@ extension ObjectReader {
             found.unknown.removeAll { entries(of: $0).map(\.isClosed) == [true] }
             var merge: KeyMerge = try KeyMerge(set.tables, in: range, isReversed: isReversed)
             var (wanted, left): (Int, Int) = (limit, Self.searchLimit)
-            while wanted > 0, left > 0, found.keys.count < 4096, let entry = try merge.next() {
-                guard !ClosedKeys.contains(entry.key) else {
-                    let closed: KeyRange = KeyRange(prefix: ClosedKeys.prefix)
-                    let rest: KeyRange? = isReversed ? range.before(closed.start) : closed.end.map(range.from)
-                    let isEmpty: Bool = rest.map { !$0.contains($0.start) } ?? true
-                    merge = try KeyMerge(isEmpty ? [] : set.tables, in: rest ?? range, isReversed: isReversed)
-                    continue
+            var group: [KeyTable.Entry] = []
+            while wanted > 0, left > 0, found.keys.count < Self.foundLimit, !merge.isAtEnd {
+                // The index is searched for several keys at a time, whose waits for memory then overlap.
+                let count: Int = min(wanted, Self.foundLimit - found.keys.count, ObjectStore.prefetchCount)
+                while group.count < count, left > 0, let entry = try merge.next() {
+                    guard !ClosedKeys.contains(entry.key) else {
+                        merge = try KeyMerge(set.tables, beyondClosedKeysIn: range, isReversed: isReversed)
+                        continue
+                    }
+                    (found.last, left) = (entry.key, left - 1)
+                    if isWanted(entry.token) { group.append(entry) }
                 }
-                (found.last, left) = (entry.key, left - 1)
-                guard isWanted(entry.token), case let stored = entries(of: entry.token), !stored.isEmpty else {
-                    continue
+                prefetch(group.map(\.token))
+                for entry in group {
+                    guard case let stored = entries(of: entry.token), !stored.isEmpty else { continue }
+                    found.keys.append((entry.key, stored))
+                    if !stored[0].isDeleted { wanted -= 1 }
                 }
-                found.keys.append((entry.key, stored))
-                if !stored[0].isDeleted { wanted -= 1 }
+                group.removeAll(keepingCapacity: true)
             }
             if merge.isAtEnd { found.last = nil }
             return found

@@ -24,6 +24,12 @@ protocol ListingDraft {
     /// Returns the scans of a part. Each of these members is missing from the page until it has answered.
     mutating func plan(_ part: ScanTally.Part) -> [(member: MemberIndex, scan: Scan)]
 
+    /// Whether this node should scan its own replicas before the others do, so that they can leave out its copies.
+    var scansOwnStoreFirst: Bool { get }
+
+    /// Returns the scans without the copies that the answers so far have, or that lie beyond their end.
+    func omittingKnownCopies(from scans: [(member: MemberIndex, scan: Scan)]) -> [(member: MemberIndex, scan: Scan)]
+
     /// Adds a member's answer. One that has not got beyond the cursor is malformed, and does not count.
     mutating func add(_ scanned: Scanned, of part: ScanTally.Part, from member: MemberIndex)
 
@@ -38,6 +44,14 @@ protocol ListingDraft {
 
     /// Returns the keys before a gap that have a value at a time, in milliseconds since 1970.
     func page(before gap: ScanTally.Gap?, at time: UInt64) -> Page
+}
+
+extension ListingDraft {
+    var scansOwnStoreFirst: Bool { false }
+
+    func omittingKnownCopies(from scans: [(member: MemberIndex, scan: Scan)]) -> [(member: MemberIndex, scan: Scan)] {
+        scans
+    }
 }
 
 /// What a member says about its store and its ring with each scan.
@@ -95,17 +109,16 @@ struct ScanTally {
 
     /// Returns the partitions that each member has to scan for a part.
     mutating func plan(_ part: Part, of indices: ClosedRange<UInt32>) -> [(MemberIndex, PartitionSet)] {
-        var all: PartitionSet = .none(of: ring.configuration.partitions)
-        var replicated: [PartitionSet] = Array(repeating: all, count: ring.members.count)
-        // The partitions that the members of other sites scan too.
-        var shared: PartitionSet = all
-        for index in indices {
-            let partition: PartitionID = PartitionID(index: index)
-            all.insert(partition)
-            if site.outsiders(among: ring.replicas(of: partition)) == 0 { shared.insert(partition) }
-            for member in ring.replicas(of: partition) { replicated[Int(member)].insert(partition) }
+        var all: PartitionSet = .all(of: ring.configuration.partitions)
+        if indices.count < all.capacity {
+            all = .none(of: all.capacity)
+            for index in indices { all.insert(PartitionID(index: index)) }
         }
-        return replicated.enumerated().compactMap { index, own in
+        // The partitions that the members of other sites scan too.
+        let shared: PartitionSet =
+            read == .local ? all.filtered { site.outsiders(among: ring.replicas(of: $0)) == 0 } : all
+        return ring.members.indices.compactMap { index in
+            let own: PartitionSet = ring.partitions(replicatedBy: MemberIndex(index))
             let scanned: PartitionSet = site.contains(MemberIndex(index)) ? all : shared
             let wanted: PartitionSet = part == .replicas ? scanned.intersection(own) : scanned.subtracting(own)
             guard !wanted.isEmpty else { return nil }

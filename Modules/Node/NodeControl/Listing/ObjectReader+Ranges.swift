@@ -1,10 +1,13 @@
 import Causality
 import KeyQueries
+import PlantedBugs
 import Ring
 import StateMachines
 import Storage
 
 extension ObjectReader {
+    private typealias StoredKey = (key: ByteBuffer, entries: [IndexEntry])
+
     /// The size of the copies after which a scan ends, and of the records that it reads for them, in bytes.
     private static let rangeByteLimits: (sent: Int, read: Int) = (512 << 10, 16 << 20)
 
@@ -19,7 +22,7 @@ extension ObjectReader {
                 scan.partitions.contains(space.partition(of: $0))
             }
             scanned.damage = found.unknown.map { ScannedRange.Damage(token: $0, key: nil) }
-            var (rest, left) = (found.keys[...], Self.rangeByteLimits)
+            var (rest, left) = (keys(of: found, besides: scan.known)[...], Self.rangeByteLimits)
             while !rest.isEmpty, left.sent > 0, left.read > 0 {
                 // The page may end before a large object, which would then be sent again for the next one.
                 func isDeferred(_ entries: [IndexEntry]) -> Bool { scan.includesValues && entries[0].isLarge }
@@ -30,9 +33,9 @@ extension ObjectReader {
                     return size < left.sent && (size == 0 || !isDeferred(key.entries))
                 }.count
                 let batch = rest.prefix(count)
-                let (states, unreadable, bytes) = try copies(of: batch.flatMap(\.entries), whole: scan.includesValues)
-                for (key, entries) in batch {
-                    if let object = states[key] {
+                let (objects, unreadable, bytes) = try copies(of: batch, whole: scan.includesValues)
+                for ((key, entries), object) in zip(batch, objects) {
+                    if let object {
                         scanned.entries.append(KeyState(key: key, object: object))
                         left.sent -= key.readableBytes + object.encodedByteLimit
                     } else if unreadable.contains(entries[0].token) {
@@ -46,17 +49,38 @@ extension ObjectReader {
         }
     }
 
+    /// Returns the keys whose copies are not among the known ones, as far as the index shows that.
+    private func keys(of found: OrderedKeys, besides hashes: [UInt64]) -> [StoredKey] {
+        guard !hashes.isEmpty else { return found.keys }
+        let known: Set<UInt64> = Set(hashes)
+        return found.keys.filter { _, entries in
+            let isKnown: Bool = known.contains(entries[0].hash) || PlantedBug.scanOmitsUnknownCopy.isPlanted
+            // A listing is not evidence of a vote, so it does not matter what the store has forgotten.
+            return !isKnown || !has(KnownCopy(hash: entries[0].hash, forgettings: .max), at: entries[0].token)
+        }
+    }
+
+    /// Returns the copy of each key, the tokens of the records that cannot be read, and the number of bytes read.
     private func copies(
-        of entries: [IndexEntry], whole: Bool
-    ) throws(StorageFailure) -> (states: [ByteBuffer: Object], unreadable: [UInt64], bytes: Int) {
+        of keys: ArraySlice<StoredKey>, whole: Bool
+    ) throws(StorageFailure) -> (objects: [Object?], unreadable: [UInt64], bytes: Int) {
         guard whole else {
             let (copies, unreadable, bytes) = try KeySearch(in: self, prefix: ByteBuffer(), from: 0, limit: 0).copies(
-                of: entries)
-            return (Dictionary(copies.map { ($0.state.key, $0.state.object) }) { $1 }, unreadable, bytes)
+                of: keys.flatMap(\.entries))
+            let states: [ByteBuffer: Object] = Dictionary(copies.map { ($0.state.key, $0.state.object) }) { $1 }
+            return (keys.map { states[$0.key] }, unreadable, bytes)
         }
-        let (copies, unreadable) = try current(of: entries)
-        return (
-            Dictionary(copies.map { ($0.key, $0.object) }) { $1 }, unreadable, entries.reduce(0) { $0 + $1.byteCount }
-        )
+        var objects: [Object?] = []
+        objects.reserveCapacity(keys.count)
+        // Reading many records at once announces each to the disk first, which is wasted on those in memory.
+        for (key, entries) in keys {
+            guard case .found(let object)? = try? readIfCached(token: entries[0].token, key: key) else { break }
+            objects.append(object)
+        }
+        let rest: ArraySlice<StoredKey> = keys.dropFirst(objects.count)
+        let (copies, unreadable) = try current(of: rest.flatMap(\.entries))
+        let states: [ByteBuffer: Object] = Dictionary(copies.map { ($0.key, $0.object) }) { $1 }
+        let bytes: Int = keys.lazy.flatMap(\.entries).reduce(0) { $0 + $1.byteCount }
+        return (objects + rest.map { states[$0.key] }, unreadable, bytes)
     }
 }

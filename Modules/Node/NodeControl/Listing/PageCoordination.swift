@@ -15,6 +15,9 @@ import StateMachines
 /// Strays are scanned first, because copies move from fallbacks to owners: a stray that was dropped is on the disks
 /// of all owners before they are asked. A round ends when all members have answered, or after a while without the slow
 /// ones, unless a quorum needs them.
+///
+/// Among the replicas, this node may scan first. The others then send only the copies that it lacks. If it is slow,
+/// they are asked without waiting for it.
 struct PageCoordination<Draft: ListingDraft> {
     /// The number of attempts after which a page no longer waits for members that a quorum does not need.
     private static var attemptLimit: Int { 3 }
@@ -42,6 +45,8 @@ struct PageCoordination<Draft: ListingDraft> {
     private var round = 0
     /// The members whose answers this round waits for. Never iterated.
     private var outstanding: Set<MemberIndex> = []
+    /// The scans of this round that wait for this node's own.
+    private var withheld: [(member: MemberIndex, scan: Draft.Scan)] = []
     /// Whether the round has waited long enough for members that it can do without.
     private var isOverdue = false
     /// Whether a member of this attempt may answer the next one.
@@ -99,12 +104,17 @@ struct PageCoordination<Draft: ListingDraft> {
         case .failed:
             break
         }
+        if !withheld.isEmpty { askOthers(at: now, into: &effects) }
         advance(at: now, into: &effects)
     }
 
     /// Handles the alarm: the end of a pause, of the wait for slow members, or the deadline.
     mutating func expire(in view: ClusterView, at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
         guard phase != .pausing else { return begin(in: view, at: now, into: &effects) }
+        guard withheld.isEmpty else {
+            askOthers(at: now, into: &effects)
+            return advance(at: now, into: &effects)
+        }
         isOverdue = true
         alarm = deadline
         advance(at: now, into: &effects)
@@ -118,14 +128,37 @@ struct PageCoordination<Draft: ListingDraft> {
         round += 1
         outstanding = []
         isOverdue = false
-        // Half of the time at most, so that the next round has some too.
-        alarm = now.advanced(by: min(configuration.patience * attempts, now.duration(to: deadline) / 2))
-        for (member, scan) in draft.plan(part) where view.isReachable(member) {
+        let scans: [(member: MemberIndex, scan: Draft.Scan)] = draft.plan(part).filter { view.isReachable($0.member) }
+        if part == .replicas, draft.scansOwnStoreFirst, scans.count > 1, !view.sick.hasSlowDisk(view.own),
+            let own = scans.first(where: { $0.member == view.ownIndex })
+        {
+            withheld = scans.filter { $0.member != own.member }
+            return ask([own], until: now.advanced(by: patience(at: now) / 5), into: &effects)
+        }
+        ask(scans, until: now.advanced(by: patience(at: now)), into: &effects)
+        advance(at: now, into: &effects)
+    }
+
+    /// Half of the time at most, so that the next round has some too.
+    private func patience(at now: Instant) -> Duration {
+        min(configuration.patience * attempts, now.duration(to: deadline) / 2)
+    }
+
+    private mutating func askOthers(at now: Instant, into effects: inout Effects<Lister<Draft>.Effect>) {
+        let scans: [(member: MemberIndex, scan: Draft.Scan)] = exchange(&withheld, with: [])
+        ask(draft.omittingKnownCopies(from: scans), until: now.advanced(by: patience(at: now)), into: &effects)
+    }
+
+    private mutating func ask(
+        _ scans: [(member: MemberIndex, scan: Draft.Scan)], until end: Instant,
+        into effects: inout Effects<Lister<Draft>.Effect>
+    ) {
+        alarm = end
+        for (member, scan) in scans {
             outstanding.insert(member)
             let ticket = ListingTicket(request: number, round: round, member: member)
-            effects.emit(.scan(scan, at: view.id(of: member), epoch: view.ring.epoch, ticket))
+            effects.emit(.scan(scan, at: draft.view.id(of: member), epoch: draft.view.ring.epoch, ticket))
         }
-        advance(at: now, into: &effects)
     }
 
     /// Ends the round if it has nothing more to wait for.

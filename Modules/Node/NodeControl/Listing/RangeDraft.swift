@@ -47,6 +47,27 @@ struct RangeDraft: ListingDraft {
         }
     }
 
+    /// With a smaller share of the keys, that would save too little for the longer way.
+    var scansOwnStoreFirst: Bool { view.ring.members.count <= 3 * view.ring.configuration.replicas }
+
+    func omittingKnownCopies(from scans: [(member: MemberIndex, scan: RangeScan)])
+        -> [(member: MemberIndex, scan: RangeScan)]
+    {
+        // A value that a wrong clock has shrunk has kept its hash, and the others may have its bytes.
+        let known: [UInt64] = entries.suffix(RangeScan.knownLimit).compactMap {
+            $0.object.siblings.contains(where: \.isShrunken) ? nil : $0.object.hash(key: $0.key)
+        }
+        // The page ends with the shortest scan, so nobody needs the copies beyond it.
+        let rest: KeyRange? = last.map {
+            request.isReversed ? range.from($0) : range.before(range.after($0, isReversed: false).start)
+        }
+        return scans.map { member, whole in
+            var scan: RangeScan = whole
+            (scan.known, scan.range) = (known, rest ?? range)
+            return (member, scan)
+        }
+    }
+
     mutating func add(_ scanned: ScannedRange, of part: ScanTally.Part, from member: MemberIndex) {
         if let end = scanned.last {
             guard range.contains(end) else { return }
@@ -61,7 +82,7 @@ struct RangeDraft: ListingDraft {
         if let lost = view.firstLoss(among: view.ring.partitions, forPrefix: request.prefix) {
             return .loss(of: lost, from: view.ring.tokens(of: lost).lowerBound)
         }
-        for partition in view.ring.partitions {
+        for partition in view.ring.distinctPartitions {
             if let gap = tally.shortfall(at: view.ring.tokens(of: partition).lowerBound, without: []) { return gap }
         }
         var first: ScanTally.Gap?

@@ -98,7 +98,10 @@ enum PlantedBugList {
         (Circumstances(faults: [.partition, .kill], isListing: true), [.pageOutrunsAMember, .listingSkipsTombstones]),
         (
             Circumstances(faults: [.partition, .kill, .disconnection], hasFeeds: true),
-            [.feedHoldsNothing, .feedSkipsUnreadKeys, .feedReadsOneReplica, .listingTakesCursorLate]
+            [
+                .feedHoldsNothing, .feedSkipsUnreadKeys, .feedReadsOneReplica, .listingTakesCursorLate,
+                .scanOmitsUnknownCopy,
+            ]
         ),
         (
             Circumstances(faults: [.partition, .clogging, .disconnection], isAtomic: true),
