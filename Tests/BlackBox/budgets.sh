@@ -93,11 +93,11 @@ start_counted() {
 }
 
 start_counted 1
-within put 31 8.5
-within get 13 3.5
+within put 30 8.5
+within get 11 3.5
 start_counted 3
-within put 76 27
-within get 31 13.5
+within put 74 26
+within get 29 13.5
 # A hedged read asks one other replica, by hash. Some ask the third too.
 start_counted 3 on
 within get 16 7.7
