@@ -34,7 +34,7 @@ struct StateFingerprint {
         // The position of a record in the log does not count. Its value is added by `init`.
         "engine",
         // Empty between two events.
-        "inbox", "turns", "shardEffects",
+        "inbox", "turns", "batch", "shardOfBatch", "shardEffects",
         // Time passes only for requests, and no disk fails. What waits in it is added by ``addWaiting(_:_:)``.
         "storage",
     ]
