@@ -33,7 +33,7 @@ struct ResponderTests {
     @Test func `the next part waits until the client has read`() throws {
         let client: Client = try Client(of: api)
         try client.send(Self.get)
-        let responder: Responder<ManualAPI> = try #require(api.responder)
+        let responder: Responder = try #require(api.responder)
         client.setWritable(false)
         responder.send(HTTPReply(text: "a")) { responder.respond(with: HTTPReply(text: "bc")) }
         #expect(try client.received().hasSuffix("\r\n\r\n1\r\na\r\n"))

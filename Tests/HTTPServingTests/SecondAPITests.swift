@@ -48,7 +48,7 @@ struct SecondAPITests {
     func `two ports serve their own APIs, and share the limit of connections`() async throws {
         let server: HTTPServer = .test(connectionLimit: 1)
         try await withThrowingTaskGroup(of: Void.self) { tasks in
-            func listen(_ makeHandler: @escaping @Sendable () -> some HTTPHandler) async throws -> Int {
+            func listen(_ makeHandler: @escaping @Sendable () -> any HTTPHandler) async throws -> Int {
                 let (ports, report) = AsyncStream.makeStream(of: Int.self)
                 let service: ListenerService = server.service(
                     at: Endpoint(host: "127.0.0.1", port: 0), on: MultiThreadedEventLoopGroup.singleton,

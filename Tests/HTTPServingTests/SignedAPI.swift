@@ -11,6 +11,7 @@ final class SignedAPI: HTTPHandler {
     static let byteLimit: Int = 100
 
     let skippedByteLimit: Int = 10
+    private var head: HTTPHead?
     private var responseCount: Int = 0
 
     /// Stands in for an HMAC of the target and the body.
@@ -24,12 +25,14 @@ final class SignedAPI: HTTPHandler {
             + "Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
     }
 
-    func accept(_ head: HTTPHead) -> Acceptance<HTTPHead> {
-        head.fields.contains(name: "Authorization")
-            ? .receive(head, byteLimit: Self.byteLimit) : .respond(error(.badRequest, "unsigned"))
+    func accept(_ head: HTTPHead) -> Acceptance {
+        self.head = head
+        return head.fields.contains(name: "Authorization")
+            ? .receive(byteLimit: Self.byteLimit) : .respond(error(.badRequest, "unsigned"))
     }
 
-    func serve(_ head: HTTPHead, body: ByteBuffer, with responder: Responder<SignedAPI>) {
+    func serve(_ body: ByteBuffer, with responder: Responder) {
+        guard let head else { return }
         let expected: String = Self.signature(of: body.readableBytesView, at: head.target.path)
         guard head.fields.first(name: "Authorization") == expected else {
             return responder.respond(with: error(.forbidden, "wrong signature"))

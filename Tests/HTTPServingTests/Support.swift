@@ -16,20 +16,22 @@ extension HTTPServer {
 final class ManualAPI: HTTPHandler {
     let skippedByteLimit: Int = 10
     var room: BodyRoom = .available
+    private var path: Substring = ""
     private(set) var paths: [Substring] = []
     private(set) var events: [ConnectionEvent] = []
-    private(set) var responder: Responder<ManualAPI>?
+    private(set) var responder: Responder?
 
-    func accept(_ head: HTTPHead) -> Acceptance<Substring> {
-        head.method == .PUT ? .receive(head.target.path, byteLimit: 100) : .serve(head.target.path)
+    func accept(_ head: HTTPHead) -> Acceptance {
+        path = head.target.path
+        return head.method == .PUT ? .receive(byteLimit: 100) : .serve
     }
 
-    func room(forBodyOf length: Int, of request: Substring, with responder: Responder<ManualAPI>) -> BodyRoom {
+    func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom {
         self.responder = responder
         return room
     }
 
-    func serve(_ path: Substring, body: ByteBuffer, with responder: Responder<ManualAPI>) {
+    func serve(_ body: ByteBuffer, with responder: Responder) {
         paths.append(path)
         self.responder = responder
     }

@@ -24,7 +24,7 @@ struct EmbeddedConnection {
     let channel = EmbeddedChannel()
     let node: FakeNode
     let api: HTTPAPI
-    let state: HTTPConnection<PortHandler>
+    let state: HTTPConnection
     let observations = Observations()
 
     init(

@@ -2,21 +2,18 @@ import NIOCore
 import NIOHTTP1
 
 /// An API. Each connection has its own handler, and calls it on its event loop, for one request at a time.
-package protocol HTTPHandler: AnyObject, SendableMetatype {
-    /// What the handler has learnt from the head of a request. The connection keeps it until the body is complete.
-    associatedtype Request
-
+package protocol HTTPHandler: AnyObject {
     /// The length up to which a body that is not needed is skipped. A longer one ends the connection.
     var skippedByteLimit: Int { get }
 
-    /// Decides on a request of which only the head has been read.
-    func accept(_ head: HTTPHead) -> Acceptance<Request>
+    /// Decides on a request of which only the head has been read. The handler keeps what it has learnt from that.
+    func accept(_ head: HTTPHead) -> Acceptance
 
     /// Returns whether a body of a declared length may be read now. By default, it may.
-    func room(forBodyOf length: Int, of request: Request, with responder: Responder<Self>) -> BodyRoom
+    func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom
 
-    /// Serves a request whose body is complete. The handler responds once, now or later.
-    func serve(_ request: Request, body: ByteBuffer, with responder: Responder<Self>)
+    /// Serves the request, whose body is complete. The handler responds once, now or later.
+    func serve(_ body: ByteBuffer, with responder: Responder)
 
     /// Returns the response to an error that the server has found. `method` is `nil` if no head has been read.
     func reply(to fault: HTTPFault, method: HTTPMethod?) -> HTTPReply
@@ -29,9 +26,7 @@ package protocol HTTPHandler: AnyObject, SendableMetatype {
 }
 
 extension HTTPHandler {
-    package func room(forBodyOf length: Int, of request: Request, with responder: Responder<Self>) -> BodyRoom {
-        .available
-    }
+    package func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom { .available }
 
     package func addFields(to reply: inout HTTPReply) {}
 
@@ -39,13 +34,13 @@ extension HTTPHandler {
 }
 
 /// A handler's decision on the head of a request.
-package enum Acceptance<Request> {
+package enum Acceptance {
     /// The response is known already, and the body is not read.
     case respond(HTTPReply)
     /// The request is served at once, and its body is not read.
-    case serve(Request)
+    case serve
     /// The request is served once its body is complete, which may have `byteLimit` bytes.
-    case receive(Request, byteLimit: Int)
+    case receive(byteLimit: Int)
 }
 
 /// Whether the body of a request may be read.

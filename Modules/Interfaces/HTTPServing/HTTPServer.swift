@@ -51,9 +51,9 @@ package final class HTTPServer: Sendable {
 
     /// Returns the service that serves an API at a port. `makeHandler` is called for each new channel, and may add
     /// channel handlers in front of HTTP, such as those of TLS.
-    package func service<Handler: HTTPHandler>(
+    package func service(
         at endpoint: Endpoint, on group: any EventLoopGroup,
-        makeHandler: @escaping @Sendable (any Channel) throws -> Handler,
+        makeHandler: @escaping @Sendable (any Channel) throws -> any HTTPHandler,
         onListening: @escaping @Sendable (Endpoint) async -> Void
     ) -> ListenerService {
         var listener: Listener = Listener(for: .http, at: endpoint, on: group, prepareChannel: prepareChannel) {
@@ -67,7 +67,7 @@ package final class HTTPServer: Sendable {
     }
 
     /// Serves a new channel, on its event loop, if there is room for another connection.
-    package func serve(_ channel: any Channel, with handler: some HTTPHandler) throws {
+    package func serve(_ channel: any Channel, with handler: any HTTPHandler) throws {
         if let account = ClientAccount(of: channel, in: connections, usesReserve: true) {
             try open(channel, with: handler, account: account)
             return
@@ -83,11 +83,9 @@ package final class HTTPServer: Sendable {
 
     /// Serves a channel that has been admitted.
     @discardableResult
-    func open<Handler: HTTPHandler>(
-        _ channel: any Channel, with handler: Handler, account: ClientAccount
-    ) throws -> HTTPConnection<Handler> {
+    func open(_ channel: any Channel, with handler: any HTTPHandler, account: ClientAccount) throws -> HTTPConnection {
         let decoder: RequestDecoder = RequestDecoder(limits: limits.head)
-        let connection: HTTPConnection<Handler> = HTTPConnection(
+        let connection: HTTPConnection = HTTPConnection(
             of: self, handler: handler, account: account, on: channel.eventLoop)
         try channel.pipeline.syncOperations.addHandlers(
             ByteToMessageHandler(decoder), RequestQueue(for: connection, behind: decoder))

@@ -6,18 +6,15 @@ import NIOHTTP1
 ///
 /// It can be passed to any thread, but must be used on its ``eventLoop``. Once the connection has ended, it does
 /// nothing.
-package struct Responder<Handler: HTTPHandler>: Sendable {
-    private let bound: NIOLoopBound<HTTPConnection<Handler>>
+package struct Responder: Sendable {
+    private let bound: NIOLoopBound<HTTPConnection>
 
-    init(_ connection: HTTPConnection<Handler>) {
+    init(_ connection: HTTPConnection) {
         bound = NIOLoopBound(connection, eventLoop: connection.eventLoop)
     }
 
     /// The event loop of the connection.
     package var eventLoop: any EventLoop { bound.eventLoop }
-
-    /// The handler of the connection.
-    package var handler: Handler { bound.value.handler }
 
     /// Whether the client has read nearly all that was sent.
     package var isWritable: Bool { bound.value.client.isWritable }
@@ -41,7 +38,7 @@ package struct Responder<Handler: HTTPHandler>: Sendable {
     /// The parts are chunks, so that the connection can be used again, and so that a client can tell whether the
     /// response is complete. HTTP/1.0 has no chunks: there, the response ends with the connection.
     package func send(_ part: HTTPReply, then resume: @escaping @Sendable () -> Void) {
-        let connection: HTTPConnection<Handler> = bound.value
+        let connection: HTTPConnection = bound.value
         guard connection.phase == .serving else { return }
         if !connection.current.hasSentPart {
             var head: HTTPReply = part
@@ -65,7 +62,7 @@ package struct Responder<Handler: HTTPHandler>: Sendable {
     /// The wait ends early if the server stops or the client closes its side. Returns `false` if that has happened
     /// already; then the handler does not respond.
     package func beginWait() -> Bool {
-        let connection: HTTPConnection<Handler> = bound.value
+        let connection: HTTPConnection = bound.value
         connection.current.isWaiting = true
         connection.output.stopReusingBuffer()
         connection.interruptWait()
@@ -80,7 +77,7 @@ package struct Responder<Handler: HTTPHandler>: Sendable {
     /// Responds with the beginning of a stream, which is the last response of its connection. It has chunks
     /// nevertheless: without them, some clients hold an event back until their buffer is full.
     package func beginStream(with reply: HTTPReply) {
-        let connection: HTTPConnection<Handler> = bound.value
+        let connection: HTTPConnection = bound.value
         var reply: HTTPReply = reply
         reply.isStream = true
         connection.current.closes = true
@@ -91,7 +88,7 @@ package struct Responder<Handler: HTTPHandler>: Sendable {
 
     /// Sends bytes of a stream whose source pauses while the responder is not writable.
     package func stream(_ bytes: ByteBuffer, isLast: Bool = false) {
-        let connection: HTTPConnection<Handler> = bound.value
+        let connection: HTTPConnection = bound.value
         guard connection.phase == .streaming else { return }
         connection.output.appendChunk(bytes)
         if isLast { connection.closeAfterAnswers() }
@@ -101,7 +98,7 @@ package struct Responder<Handler: HTTPHandler>: Sendable {
     /// Sends bytes of a stream whose source cannot pause, or closes the connection if more than `unreadByteLimit` bytes
     /// are unread. While bytes come, that limit takes the place of the stall timeout.
     package func push(_ bytes: ByteBuffer, unreadByteLimit: Int) {
-        let connection: HTTPConnection<Handler> = bound.value
+        let connection: HTTPConnection = bound.value
         guard connection.phase == .streaming else { return }
         connection.client.countUnread()
         guard connection.client.account.unreadByteCount <= unreadByteLimit else {

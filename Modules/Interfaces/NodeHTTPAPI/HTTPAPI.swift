@@ -10,7 +10,7 @@ import StateMachines
 /// The HTTP interface of a node: the routes, statuses, headers and JSON that other programs rely on.
 ///
 /// It has no state but the service and its limits. Any number of servers can be created from it; they share the limits.
-package struct HTTPAPI: Sendable {
+package final class HTTPAPI: Sendable {
     let gate: Gate
     let configuration: HTTPAPIConfiguration
     let access: HTTPAccess
@@ -64,7 +64,7 @@ package struct HTTPAPI: Sendable {
         let service: ListenerService = server.service(at: Endpoint(host: host, port: port), on: group) { channel in
             try PortHandler(of: self, for: channel)
         } onListening: { endpoint in
-            observer?(.listening(endpoint))
+            self.observer?(.listening(endpoint))
             await onListening(endpoint.port)
         }
         return HTTPApplication(service: service)

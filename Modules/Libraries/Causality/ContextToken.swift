@@ -66,6 +66,7 @@ public struct ContextToken: Hashable, Sendable {
     /// The text form: letters, digits, `-` and `_`.
     public var text: String {
         var bytes = ByteBuffer()
+        bytes.reserveCapacity(5 + context.encodedByteLimit)
         encode(into: &bytes)
         return Base64.url.encode(bytes)
     }

@@ -35,9 +35,26 @@ package struct Timestamp {
 
     /// The time in RFC 3339, in UTC: `2025-11-22T18:37:00.123Z`.
     package var rfc3339: String {
-        let (hour, minute, second) = (secondOfDay / 3600, secondOfDay / 60 % 60, secondOfDay % 60)
-        return "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))"
-            + "T\(padded(hour, 2)):\(padded(minute, 2)):\(padded(second, 2)).\(padded(millisecond, 3))Z"
+        String(unsafeUninitializedCapacity: 24) { text in
+            var end: Int = 0
+            func append(_ number: UInt64, digits: Int, before mark: Unicode.Scalar) {
+                var rest: UInt64 = number
+                for place in (end..<end + digits).reversed() {
+                    text[place] = UInt8(ascii: "0") + UInt8(rest % 10)
+                    rest /= 10
+                }
+                text[end + digits] = UInt8(ascii: mark)
+                end += digits + 1
+            }
+            append(year, digits: 4, before: "-")
+            append(month, digits: 2, before: "-")
+            append(day, digits: 2, before: "T")
+            append(secondOfDay / 3600, digits: 2, before: ":")
+            append(secondOfDay / 60 % 60, digits: 2, before: ":")
+            append(secondOfDay % 60, digits: 2, before: ".")
+            append(millisecond, digits: 3, before: "Z")
+            return end
+        }
     }
 
     /// Returns the milliseconds since 1970 of a time as ``rfc3339`` writes it, in which the milliseconds are optional.

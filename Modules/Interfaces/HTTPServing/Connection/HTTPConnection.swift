@@ -7,17 +7,17 @@ import StateMachines
 /// The module's page describes the phases.
 ///
 /// A request needs no task or actor. Responses that are made during one read share one write.
-final class HTTPConnection<Handler: HTTPHandler> {
+final class HTTPConnection {
     /// The size of a body that may stay in memory for as long as its response takes.
-    private static var smallBodyBytes: Int { 64 << 10 }
+    private static let smallBodyBytes: Int = 64 << 10
 
-    let handler: Handler
+    private let handler: any HTTPHandler
     let eventLoop: any EventLoop
     let client: ClientWatch
     let output: ResponseWriter
     private let server: HTTPServer
     /// `nil` unless the connection is open.
-    private var queue: RequestQueue<Handler>?
+    private var queue: RequestQueue?
 
     private(set) var phase: Phase = .between
     /// The request that is being received or served, or the last one.
@@ -30,10 +30,8 @@ final class HTTPConnection<Handler: HTTPHandler> {
     private(set) var isStopping: Bool = false
     /// Why this end closes the connection.
     private var closeReason: CloseReason?
-    /// The request whose body is being received. It comes last, so that the other properties have fixed offsets.
-    private var request: Handler.Request?
 
-    init(of server: HTTPServer, handler: Handler, account: ClientAccount, on eventLoop: any EventLoop) {
+    init(of server: HTTPServer, handler: any HTTPHandler, account: ClientAccount, on eventLoop: any EventLoop) {
         self.server = server
         self.handler = handler
         self.eventLoop = eventLoop
@@ -42,7 +40,7 @@ final class HTTPConnection<Handler: HTTPHandler> {
         body = IncomingBody(chargedTo: server.bodies)
     }
 
-    func open(behind queue: RequestQueue<Handler>, in context: ChannelHandlerContext) {
+    func open(behind queue: RequestQueue, in context: ChannelHandlerContext) {
         self.queue = queue
         output.context = context
         client.watch(context.channel) { self.handle($0) }
@@ -74,8 +72,8 @@ final class HTTPConnection<Handler: HTTPHandler> {
             if let fault = body.append(bytes) { refuse(fault) }
         case (.end, .receiving):
             current.isWhole = true
-            guard let bytes = body.finish(), let request = request.take() else { return refuse(.brokenOff) }
-            serve(request, body: bytes)
+            guard let bytes = body.finish() else { return refuse(.brokenOff) }
+            serve(bytes)
         case (.end, .between), (.end, .serving):
             current.isWhole = true
             settle()
@@ -122,11 +120,11 @@ final class HTTPConnection<Handler: HTTPHandler> {
             case .respond(let reply):
                 leaveBody(of: head)
                 answer(reply)
-            case .serve(let request):
+            case .serve:
                 leaveBody(of: head)
-                serve(request, body: ByteBuffer())
-            case .receive(let request, let limit):
-                try receive(request, head, limit: limit)
+                serve(ByteBuffer())
+            case .receive(let limit):
+                try receive(head, limit: limit)
             }
         } catch {
             leaveBody(of: head)
@@ -146,10 +144,10 @@ final class HTTPConnection<Handler: HTTPHandler> {
         if head.mayHaveLongBody(limit: handler.skippedByteLimit) { current.closes = true }
     }
 
-    private func receive(_ request: Handler.Request, _ head: HTTPHead, limit: Int) throws(HTTPFault) {
+    private func receive(_ head: HTTPHead, limit: Int) throws(HTTPFault) {
         let length: Int? = try head.bodyLength(limit: limit)
         current.expectsContinue = head.expectsContinue
-        switch length.map({ handler.room(forBodyOf: $0, of: request, with: Responder(self)) }) ?? .available {
+        switch length.map({ handler.room(forBodyOf: $0, with: Responder(self)) }) ?? .available {
         case .available:
             if current.expectsContinue { output.appendContinue() }
         case .awaited:
@@ -158,7 +156,6 @@ final class HTTPConnection<Handler: HTTPHandler> {
             leaveBody(of: head)
             return answer(reply)
         }
-        self.request = request
         body.begin(length: length, limit: limit)
         enter(.receiving)
     }
@@ -174,9 +171,9 @@ final class HTTPConnection<Handler: HTTPHandler> {
         queue?.goOn()
     }
 
-    private func serve(_ request: Handler.Request, body: ByteBuffer) {
+    private func serve(_ body: ByteBuffer) {
         enter(.serving)
-        handler.serve(request, body: body, with: Responder(self))
+        handler.serve(body, with: Responder(self))
     }
 
     // MARK: - Responses
@@ -187,7 +184,6 @@ final class HTTPConnection<Handler: HTTPHandler> {
 
     /// Responds before the request is complete. The connection ends after that, because the rest may still arrive.
     private func refuse(with reply: HTTPReply) {
-        request = nil
         current.closes = true
         answer(reply)
     }
@@ -389,7 +385,7 @@ final class HTTPConnection<Handler: HTTPHandler> {
     /// Releases all that the connection holds, because its channel has ended.
     func ended() {
         guard phase != .closed else { return }
-        (phase, queue, request) = (.closed, nil, nil)
+        (phase, queue) = (.closed, nil)
         output.context = nil
         body.release()
         timer.cancel()

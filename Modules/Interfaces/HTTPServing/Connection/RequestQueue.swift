@@ -11,21 +11,21 @@ enum Input {
 }
 
 /// Passes the events of a channel to its connection, and holds pipelined requests back until it is their turn.
-final class RequestQueue<Handler: HTTPHandler>: ChannelDuplexHandler {
+final class RequestQueue: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    private let connection: HTTPConnection<Handler>
+    private let connection: HTTPConnection
     private let decoder: RequestDecoder
-    /// Input after the request that is being served. It begins small, because an item has hundreds of bytes.
+    /// Input after the request that is being served.
     private var backlog: CircularBuffer<Input> = CircularBuffer(initialCapacity: 1)
     private var isDraining: Bool = false
     private var readWaits: Bool = false
     /// Whether the channel is delivering what it has read; `channelReadComplete` follows.
     private var isReading: Bool = false
 
-    init(for connection: HTTPConnection<Handler>, behind decoder: RequestDecoder) {
+    init(for connection: HTTPConnection, behind decoder: RequestDecoder) {
         self.connection = connection
         self.decoder = decoder
     }

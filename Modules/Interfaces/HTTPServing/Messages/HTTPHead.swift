@@ -1,7 +1,8 @@
 import NIOHTTP1
 
 /// The head of a request. The server reads the fields that concern the connection and the framing of the body.
-package struct HTTPHead: Sendable {
+// A class, because a copy would count a reference for each field.
+package final class HTTPHead {
     package let method: HTTPMethod
     package let target: Target
     /// All fields, as the client has sent them.

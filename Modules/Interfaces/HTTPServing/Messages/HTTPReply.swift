@@ -1,6 +1,7 @@
 import Glibc
 import NIOCore
 import NIOHTTP1
+import StateMachines
 
 /// A response that has not been written to a connection yet.
 package struct HTTPReply: Sendable {
@@ -28,26 +29,31 @@ package struct HTTPReply: Sendable {
 
     /// Header fields in the order in which they were set.
     package struct Fields: Sendable {
-        fileprivate var list: [(field: Field, value: String)] = []
+        fileprivate struct Line {
+            let field: Field
+            let value: String
+        }
+
+        fileprivate var list: [Line] = []
+
+        fileprivate func place(of field: Field) -> Int? { list.indices.first { list[$0].field == field } }
 
         package subscript(field: Field) -> String? {
-            get { list.first { $0.field == field }?.value }
+            get { place(of: field).map { list[$0].value } }
             set {
-                if let place = list.firstIndex(where: { $0.field == field }) {
-                    list.remove(at: place)
-                }
+                if let place = place(of: field) { list.remove(at: place) }
                 guard let newValue else { return }
                 if list.isEmpty {
                     // The number of fields in the response to a read.
                     list.reserveCapacity(10)
                 }
-                list.append((field, newValue))
+                add(field, newValue)
             }
         }
 
         /// Adds a line, even if the field has one.
         package mutating func add(_ field: Field, _ value: String) {
-            list.append((field, value))
+            list.append(Line(field: field, value: value))
         }
     }
 
@@ -64,29 +70,42 @@ package struct HTTPReply: Sendable {
     /// Writes everything before the body. The length is given unless the response is a stream, so that a response
     /// without its body (to HEAD) is framed as well.
     func writeHead(into buffer: inout ByteBuffer) {
-        buffer.writeStaticString("HTTP/1.1 ")
-        buffer.writeString(String(status.code))
-        buffer.writeStaticString(" ")
-        buffer.writeString(status.reasonPhrase)
-        buffer.writeStaticString("\r\n")
-        for (field, value) in fields.list {
-            Self.write(field, value, into: &buffer)
+        let reason: String = status.reasonPhrase
+        let byteLimit: Int = fields.list.reduce(Self.headOverhead + reason.utf8.count) {
+            $0 + $1.field.name.utf8CodeUnitCount + $1.value.utf8.count + 4
         }
-        // Without this field, caches choose a lifetime (RFC 9111, section 4.2.2): Chromium keeps a 300 for ever.
-        if fields[.cacheControl] == nil {
-            buffer.writeStaticString("Cache-Control: no-store\r\n")
+        buffer.writeFields(byteLimit: byteLimit) { writer in
+            writer.write(literal: "HTTP/1.1 ")
+            writer.writeText(String(status.code))
+            writer.write(literal: " ")
+            writer.writeText(reason)
+            writer.write(literal: "\r\n")
+            for line in fields.list { writer.write(line.field, line.value) }
+            // Without this field, caches choose a lifetime (RFC 9111, section 4.2.2): Chromium keeps a 300 for ever.
+            if fields.place(of: .cacheControl) == nil { writer.write(.cacheControl, "no-store") }
+            if status.mayHaveBody, !isStream { writer.write(.contentLength, String(body.readableBytes)) }
+            writer.write(literal: "\r\n")
         }
-        if status.mayHaveBody, !isStream {
-            Self.write(.contentLength, String(body.readableBytes), into: &buffer)
-        }
-        buffer.writeStaticString("\r\n")
     }
 
-    private static func write(_ field: Field, _ value: String, into buffer: inout ByteBuffer) {
-        buffer.writeStaticString(field.name)
-        buffer.writeStaticString(": ")
-        buffer.writeString(value)
-        buffer.writeStaticString("\r\n")
+    /// The most that a head takes besides its reason phrase and the ``fields``, in bytes.
+    private static let headOverhead: Int = 128
+}
+
+extension FieldWriter {
+    fileprivate mutating func write(_ field: HTTPReply.Field, _ value: String) {
+        write(literal: field.name)
+        write(literal: ": ")
+        writeText(value)
+        write(literal: "\r\n")
+    }
+
+    fileprivate mutating func write(literal: StaticString) {
+        writeBytes(UnsafeRawBufferPointer(start: literal.utf8Start, count: literal.utf8CodeUnitCount))
+    }
+
+    fileprivate mutating func writeText(_ text: consuming String) {
+        text.withUTF8 { writeBytes(UnsafeRawBufferPointer($0)) }
     }
 }
 

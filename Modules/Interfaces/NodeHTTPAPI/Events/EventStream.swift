@@ -4,12 +4,12 @@ import NodeGate
 
 /// One client's stream of the node's events.
 final class EventStream {
-    private let responder: APIResponder
+    private let api: HTTPAPI
+    private let responder: Responder
     private var subscription: EventFeed.Subscription?
 
-    private var api: HTTPAPI { responder.handler.api }
-
-    init(with responder: APIResponder) {
+    init(of api: HTTPAPI, with responder: Responder) {
+        self.api = api
         self.responder = responder
     }
 

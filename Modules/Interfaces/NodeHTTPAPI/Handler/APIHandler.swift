@@ -17,6 +17,8 @@ final class APIHandler {
 
     // The following belong to the current request.
 
+    /// `nil` once it is served.
+    private var request: ParsedRequest?
     /// The ID of the last event that the client has got, if it resumes a stream.
     private var lastEventID: String?
     /// The task of a batch, a listing or a cluster document.
@@ -28,7 +30,7 @@ final class APIHandler {
         self.session = session
     }
 
-    func accept(_ head: RequestHead) -> Acceptance<PortHandler.Request> {
+    func accept(_ head: RequestHead) -> Acceptance {
         do throws(Problem) {
             let isOpen: Bool = head.target.path == "/healthz" || head.target.path == "/readyz"
             session.origin = try session.api.access.check(head, isOpen: isOpen)
@@ -41,22 +43,24 @@ final class APIHandler {
             guard isOpen || !session.isRestricted, !request.mayAnswerMuch || session.api.answers.haveRoom else {
                 throw session.api.noRoom
             }
-            guard request.hasBody else { return .serve(.own(request)) }
+            self.request = request
+            guard request.hasBody else { return .serve }
             let limit = request.isBatch ? session.api.configuration.batchByteLimit : session.api.gate.valueByteLimit
-            return .receive(.own(request), byteLimit: limit)
+            return .receive(byteLimit: limit)
         } catch {
             return .respond(Reply(error.notApplied(!head.method.isSafe)).resumable(after: lastEventID))
         }
     }
 
-    func room(forBodyOf length: Int, of request: ParsedRequest, with responder: APIResponder) -> BodyRoom {
+    func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom {
         let timeout: Int64? = if case .put(let write, _) = request { write.put.options.timeout } else { nil }
         return session.room(forBodyOf: length, isForKeys: true, timeout: timeout, with: responder) {
             Reply(Problem($0, isWrite: false).notApplied())
         }
     }
 
-    func serve(_ request: ParsedRequest, body: ByteBuffer, with responder: APIResponder) {
+    func serve(_ body: ByteBuffer, with responder: Responder) {
+        guard let request = request.take() else { preconditionFailure("a request is served that was not accepted") }
         do throws(GateRefusal) {
             try dispatch(request, body: body, in: session.context, with: responder)
         } catch {
@@ -65,26 +69,27 @@ final class APIHandler {
     }
 
     private func dispatch(
-        _ parsed: ParsedRequest, body: ByteBuffer, in client: RequestContext, with responder: APIResponder
+        _ parsed: ParsedRequest, body: ByteBuffer, in client: RequestContext, with responder: Responder
     ) throws(GateRefusal) {
-        let gate = session.api.gate
+        let api: HTTPAPI = session.api
+        let gate = api.gate
         let eventLoop = session.eventLoop
         /// Responds on the connection's event loop, because the node answers on any thread.
         @Sendable func respondFromAnyThread(_ reply: @escaping @Sendable (HTTPAPI) -> Reply) {
             if eventLoop.inEventLoop {
-                responder.respond(with: reply(responder.handler.api))
+                responder.respond(with: reply(api))
             } else {
-                eventLoop.execute { responder.respond(with: reply(responder.handler.api)) }
+                eventLoop.execute { responder.respond(with: reply(api)) }
             }
         }
         func runQueries() -> QueryRunner {
-            let runner: QueryRunner = QueryRunner(for: client, with: responder)
+            let runner: QueryRunner = QueryRunner(for: client, of: api, with: responder)
             queries = runner
             return runner
         }
         /// Responds from a task, for work that has several steps, or takes too long for an event loop.
         func respondFromTask(_ work: @escaping @Sendable (HTTPAPI) async throws -> Reply) {
-            task = Task { [api = session.api, isWrite = parsed.isWrite] in
+            task = Task { [isWrite = parsed.isWrite] in
                 do {
                     let reply = try await work(api)
                     respondFromAnyThread { _ in reply }
@@ -137,7 +142,7 @@ final class APIHandler {
             try runQueries().respond(with: ChangeStream(request, as: style), after: lastEventID)
         case .events(let withStatus):
             let source = try gate.admitSubscriber(in: client)
-            let stream: EventStream = EventStream(with: responder)
+            let stream: EventStream = EventStream(of: api, with: responder)
             events = stream
             stream.begin(withStatus: withStatus, from: source, after: lastEventID)
         case .status(.dashboard(let file)):
@@ -200,7 +205,7 @@ final class APIHandler {
         case .refused, .opened, .inputDiscarded:
             break
         case .answered:
-            lastEventID = nil
+            (request, lastEventID) = (nil, nil)
             // After HEAD, a task may still have parts to send.
             task.take()?.cancel()
         case .writable:
@@ -218,7 +223,7 @@ final class APIHandler {
     }
 }
 
-extension APIResponder {
+extension Responder {
     /// The ``PartSender`` of the current request.
     @Sendable fileprivate func send(_ part: Reply) async throws {
         try await withCallback { (done: @escaping @Sendable (()) -> Void) in

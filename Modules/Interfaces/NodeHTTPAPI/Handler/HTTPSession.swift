@@ -32,7 +32,7 @@ final class HTTPSession {
 
     /// Asks the node for room for a large body. `refuse` makes the response if there is none.
     func room(
-        forBodyOf length: Int, isForKeys: Bool, timeout: Int64? = nil, with responder: APIResponder,
+        forBodyOf length: Int, isForKeys: Bool, timeout: Int64? = nil, with responder: Responder,
         refuse: @escaping @Sendable (RequestFailure) -> Reply
     ) -> BodyRoom {
         guard let line else { return .available }

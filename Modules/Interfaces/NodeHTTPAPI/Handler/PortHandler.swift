@@ -3,16 +3,9 @@ import NIOCore
 import NIOHTTP1
 import NodeGate
 
-typealias APIResponder = Responder<PortHandler>
-
 /// One connection of the HTTP port. It chooses a handler for each request, because a proxy or the dashboard sends the
 /// requests of both APIs over the same connection.
 final class PortHandler: HTTPHandler {
-    enum Request {
-        case own(ParsedRequest)
-        case dynamo(DynamoHandler)
-    }
-
     private let session: HTTPSession
     private let own: APIHandler
     /// `nil` unless the current request is a call of DynamoDB's interface.
@@ -23,11 +16,9 @@ final class PortHandler: HTTPHandler {
         own = APIHandler(in: session)
     }
 
-    var api: HTTPAPI { session.api }
-
     var skippedByteLimit: Int { session.api.gate.valueByteLimit }
 
-    func accept(_ head: HTTPHead) -> Acceptance<Request> {
+    func accept(_ head: HTTPHead) -> Acceptance {
         let known = RequestHead(head)
         guard DynamoHandler.serves(known) else { return own.accept(known) }
         let handler = DynamoHandler(known, fields: head.fields, in: session)
@@ -35,22 +26,16 @@ final class PortHandler: HTTPHandler {
         return handler.accept(known, fields: head.fields)
     }
 
-    func room(forBodyOf length: Int, of request: Request, with responder: APIResponder) -> BodyRoom {
+    func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom {
         guard length >= WaitingLine.largeBodyBytes else { return .available }
-        return switch request {
-        case .own(let parsed): own.room(forBodyOf: length, of: parsed, with: responder)
-        case .dynamo(let handler): handler.room(forBodyOf: length, with: responder)
-        }
+        return dynamo?.room(forBodyOf: length, with: responder) ?? own.room(forBodyOf: length, with: responder)
     }
 
-    func serve(_ request: Request, body: ByteBuffer, with responder: APIResponder) {
+    func serve(_ body: ByteBuffer, with responder: Responder) {
         // A copy, because a response may end the span before this returns.
         let trace = session.trace
         trace.withinSpan {
-            switch request {
-            case .own(let parsed): own.serve(parsed, body: body, with: responder)
-            case .dynamo(let handler): handler.serve(body, with: responder)
-            }
+            if let dynamo { dynamo.serve(body, with: responder) } else { own.serve(body, with: responder) }
         }
     }
 

@@ -10,15 +10,15 @@ import StateMachines
 /// except for the comments of a stream.
 final class QueryRunner {
     private let client: RequestContext
-    private let responder: APIResponder
+    private let api: HTTPAPI
+    private let responder: Responder
     /// The query that the node has not answered yet.
     private var openQuery: OpenQuery?
     /// The feed that is being streamed.
     private var changeStream: ChangeStream?
 
-    private var api: HTTPAPI { responder.handler.api }
-
-    init(for client: RequestContext, with responder: APIResponder) {
+    init(for client: RequestContext, of api: HTTPAPI, with responder: Responder) {
+        self.api = api
         self.client = client
         self.responder = responder
     }

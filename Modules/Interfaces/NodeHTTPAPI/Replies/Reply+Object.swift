@@ -34,8 +34,8 @@ extension Reply {
     /// with the object's context.
     init(_ object: Object, key: ByteBuffer, at wall: UInt64, as presentation: Presentation) {
         // Newest first, as in the Swift client.
-        let live = presentation.resolution.values(of: object, at: wall)
-            .sorted { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) }
+        var live = presentation.resolution.values(of: object, at: wall)
+        if live.count > 1 { live.sort { ($0.timestamp, $0.dot) > ($1.timestamp, $1.dot) } }
         let token = ContextToken(reading: object, key: key).text
         let written: Int = presentation.resolution == .latest ? 1 : object.siblings.count { $0.content != .tombstone }
         let values: (left: Int, written: Int) = (live.count, written)

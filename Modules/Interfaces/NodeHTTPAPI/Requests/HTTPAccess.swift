@@ -69,13 +69,13 @@ struct HTTPAccess: Sendable {
 
     /// Returns the host of `host:port` in lower case, without brackets or a trailing dot.
     static func name(of authority: Substring) -> String {
-        var name = authority
-        if name.first == "[", let end = name.firstIndex(of: "]") {
-            name = name[name.index(after: name.startIndex)..<end]
-        } else if let colon = name.lastIndex(of: ":"), name.firstIndex(of: ":") == colon {
+        var name: Substring.UTF8View = authority.utf8
+        if name.first == UInt8(ascii: "["), let end = name.firstIndex(of: UInt8(ascii: "]")) {
+            name = name[..<end].dropFirst()
+        } else if let colon = name.firstIndex(of: UInt8(ascii: ":")), name.lastIndex(of: UInt8(ascii: ":")) == colon {
             name = name[..<colon]
         }
-        return (name.last == "." ? name.dropLast() : name).lowercased()
+        return String(Substring(name.last == UInt8(ascii: ".") ? name.dropLast() : name)).lowercased()
     }
 
     private static func isAddress(_ name: String) -> Bool {

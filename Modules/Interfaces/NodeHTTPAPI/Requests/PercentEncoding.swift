@@ -8,22 +8,28 @@ enum PercentEncoding {
     /// Returns the decoded bytes. Returns `nil` if a `%` is not followed by two hexadecimal digits, or if a character
     /// must be encoded in a target (spaces, control characters, `#`, anything beyond ASCII).
     static func decode(_ text: Substring) -> ByteBuffer? {
-        var bytes = ByteBuffer()
-        bytes.reserveCapacity(text.utf8.count)
-        var rest = text.utf8.makeIterator()
+        var (text, bytes, isValid): (Substring, ByteBuffer, Bool) = (text, ByteBuffer(), false)
+        text.withUTF8 { characters in
+            bytes.writeFields(byteLimit: characters.count) { isValid = decode(characters, into: &$0) }
+        }
+        return isValid ? bytes : nil
+    }
+
+    private static func decode(_ characters: some Sequence<UInt8>, into writer: inout FieldWriter) -> Bool {
+        var rest = characters.makeIterator()
         while let character = rest.next() {
             switch character {
             case UInt8(ascii: "%"):
-                guard let high = rest.next().flatMap(digit), let low = rest.next().flatMap(digit) else { return nil }
-                bytes.writeInteger(high << 4 | low)
+                guard let high = rest.next().flatMap(digit), let low = rest.next().flatMap(digit) else { return false }
+                writer.writeInteger(high << 4 | low)
             case UInt8(ascii: "#"), ...UInt8(ascii: " "), 0x7f...:
                 // A byte beyond ASCII may be the replacement for invalid UTF-8, and would then name another key.
-                return nil
+                return false
             default:
-                bytes.writeInteger(character)
+                writer.writeInteger(character)
             }
         }
-        return bytes
+        return true
     }
 
     /// Returns the decoded text, or `nil` if `text` is malformed or its bytes are not UTF-8.

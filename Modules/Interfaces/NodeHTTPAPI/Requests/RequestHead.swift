@@ -2,7 +2,8 @@ import HTTPServing
 import NIOHTTP1
 
 /// The head of a request: its request line, and the fields that this API uses, read in one pass.
-struct RequestHead {
+// A class, because a copy would count a reference for each field.
+final class RequestHead {
     let method: HTTPMethod
     let target: Target
     let host: String?
@@ -42,7 +43,7 @@ struct RequestHead {
         head.fields.forEachLine { read($0) }
     }
 
-    private mutating func read(_ line: HeaderLine) {
+    private func read(_ line: HeaderLine) {
         switch line.name.utf8.count {
         case 6:
             line.read("accept", into: &accept)

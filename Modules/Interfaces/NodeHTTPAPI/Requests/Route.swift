@@ -43,6 +43,10 @@ enum Route: Equatable {
     /// The key is everything after the prefix, so a slash in it may be encoded or not: proxies
     /// that decode `%2F` do no harm.
     init(path: Substring) throws(Problem) {
+        if let key = try Self.key(in: path, behind: "/v1/kv/") {
+            self = .keyValue(key)
+            return
+        }
         switch path {
         case "/v1/kv:batch": self = .batch
         case "/v1/keys": self = .keys
@@ -63,9 +67,7 @@ enum Route: Equatable {
         case "/readyz": self = .readiness
         case "/openapi.json": self = .openAPI
         default:
-            if let key = try Self.key(in: path, behind: "/v1/kv/") {
-                self = .keyValue(key)
-            } else if let key = try Self.key(in: path, behind: "/v1/locate/") {
+            if let key = try Self.key(in: path, behind: "/v1/locate/") {
                 self = .locate(key)
             } else if let key = try Self.key(in: path, behind: "/v1/explain/") {
                 self = .explain(key)

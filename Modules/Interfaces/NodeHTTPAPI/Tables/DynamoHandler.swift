@@ -37,7 +37,7 @@ final class DynamoHandler {
     }
 
     /// Decides whether the body is read.
-    func accept(_ head: RequestHead, fields: HTTPHeaders) -> Acceptance<PortHandler.Request> {
+    func accept(_ head: RequestHead, fields: HTTPHeaders) -> Acceptance {
         let limits = session.api.configuration
         let visitor = session.visitor
         let byteLimit: Int = min(DynamoCall.bodyByteLimit, limits.bodyByteLimit)
@@ -65,19 +65,19 @@ final class DynamoHandler {
             }
             guard !session.isRestricted, session.api.answers.haveRoom else { throw .overloaded }
             if let tracer = session.api.tracer { session.trace.begin(call: operation, head, in: tracer) }
-            return .receive(.dynamo(self), byteLimit: byteLimit)
+            return .receive(byteLimit: byteLimit)
         } catch {
             return .respond(tables.refuse(operation, with: error))
         }
     }
 
-    func room(forBodyOf length: Int, with responder: APIResponder) -> BodyRoom {
+    func room(forBodyOf length: Int, with responder: Responder) -> BodyRoom {
         session.room(forBodyOf: length, isForKeys: false, with: responder) { [tables, operation] in
             tables.refuse(operation, with: DynamoReply(refusedByLine: $0))
         }
     }
 
-    func serve(_ body: ByteBuffer, with responder: APIResponder) {
+    func serve(_ body: ByteBuffer, with responder: Responder) {
         do throws(SignatureRefusal) {
             if let claim { try claim.visitor.logIn(by: claim.signature, of: body) }
         } catch {
