@@ -38,11 +38,14 @@ extension Object {
     /// The last write is the one with the greatest timestamp, and among equal ones the one with the greatest dot.
     /// Unlike in ``liveSiblings(at:)``, a later delete hides an earlier value, and so does a later value that has
     /// expired since: a value that was overwritten does not reappear when its successor expires.
-    public func latest(at wall: UInt64) -> Sibling? {
+    public func latest(at wall: UInt64) -> Sibling? { indexOfLatest(at: wall).map { siblings[$0] } }
+
+    /// Returns the place of that value among the siblings.
+    package func indexOfLatest(at wall: UInt64) -> Int? {
         guard var last = siblings.indices.first else { return nil }
         for index in siblings.indices.dropFirst() where siblings[last].timestamp <= siblings[index].timestamp {
             last = index
         }
-        return siblings[last].isLive(at: wall) ? siblings[last] : nil
+        return siblings[last].isLive(at: wall) ? last : nil
     }
 }

@@ -28,13 +28,13 @@ extension Object {
     init(plain: Object, promise: Ballot, vote: Vote) {
         var (plain, vote) = (plain, vote)
         if PlantedBug.voteReplacesAtOnce.isPlanted { plain = Self.fold(vote, into: plain) }
-        if let last = vote.sibling, plain.hasReplaced(last.dot) {
+        if !vote.write.siblings.isEmpty, plain.hasReplaced(vote.write.siblings[0].dot), let last = vote.sibling {
             // A plain write has replaced it for good, so its bytes can go.
             vote.write.siblings = [Sibling(dot: last.dot, timestamp: last.timestamp, content: .tombstone)]
         }
         self = plain
         merge(vote.write)
-        if let last = vote.sibling, siblings.count > 1 { letWinTies(last) }
+        if siblings.count > 1, let last = vote.sibling { letWinTies(last) }
         register = Register(plain: plain, promise: promise, vote: vote)
     }
 
@@ -48,7 +48,7 @@ extension Object {
 
     /// Whether the copy has a vote with a write. A chosen write is in every later vote, so if the merged copies of a
     /// quorum have none, none is chosen. Promises and failed conditions therefore cost a key no availability.
-    package var hasAtomicWrite: Bool { hasRegister && vote.sibling != nil }
+    package var hasAtomicWrite: Bool { register?.vote.write.siblings.isEmpty == false }
 
     /// The highest ballot that this copy has seen.
     package var promise: Ballot { register?.promise ?? .zero }
@@ -67,8 +67,10 @@ extension Object {
 
     /// Returns whether clients see the same writes in both copies, whatever their registers have.
     package func looksLike(_ other: Object) -> Bool {
-        context == other.context
-            && siblings.elementsEqual(other.siblings) { $0.dot == $1.dot && $0.expiry == $1.expiry }
+        siblings.count == other.siblings.count && context == other.context
+            && siblings.indices.allSatisfy {
+                siblings[$0].dot == other.siblings[$0].dot && siblings[$0].expiry == other.siblings[$0].expiry
+            }
     }
 
     /// Whether the vote hides a value, which another vote could uncover.

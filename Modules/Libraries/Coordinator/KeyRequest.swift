@@ -68,19 +68,27 @@ package enum KeyRequest: Equatable, Sendable {
     ///
     /// The time may be wrong, so a value lives at least as long as it should. A node that has read too few clocks
     /// leaves the time to live to the coordinator, and gives a strict read no time.
-    package func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> KeyRequest {
-        if case .get(var get) = self, get.followsRegisters {
+    package consuming func withFixedExpiry(at time: @autoclosure () -> CommonTime) -> KeyRequest {
+        guard dependsOnTime else { return self }
+        switch consume self {
+        case .get(var get):
             let time: CommonTime = time()
             get.arrival = time.agreement == .unchecked ? nil : time.wall
             return .get(get)
+        case .put(var put):
+            if let latest = time().latest { put.expiry = .at(milliseconds: put.expiry.time(from: latest)) }
+            return .put(put)
+        case .atomic(let command):
+            return .atomic(command)
         }
-        guard hasTimeToLive, case .put(var put) = self, let latest = time().latest else { return self }
-        put.expiry = .at(milliseconds: put.expiry.time(from: latest))
-        return .put(put)
     }
 
-    private var hasTimeToLive: Bool {
-        if case .put(let put) = self, case .after = put.expiry { true } else { false }
+    private var dependsOnTime: Bool {
+        switch self {
+        case .get(let get): get.followsRegisters
+        case .put(let put): if case .after = put.expiry { true } else { false }
+        case .atomic: false
+        }
     }
 }
 

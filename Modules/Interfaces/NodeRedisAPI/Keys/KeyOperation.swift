@@ -124,7 +124,7 @@ struct KeyOperation {
         switch stage {
         case .read(let reading):
             let object: Object = if case .found(let object) = response { object } else { Object() }
-            let latest: Sibling? = object.latest(at: sent)
+            let latest: Int? = object.indexOfLatest(at: sent)
             isHit = latest != nil
             return known ?? reading.reply(for: object, latest: latest, at: sent, now: now)
         case .write:

@@ -19,21 +19,21 @@ enum Reading {
     ///
     /// - Parameters:
     ///   - object: What the read has returned.
-    ///   - latest: Its value at the time `sent`.
+    ///   - latest: The index of its value at the time `sent`.
     ///   - sent: A time before the node got the read, by which values count as expired. Only the node may find a value
     ///     expired later than that, because it then makes sure that no slow renewal brings the value back.
     ///   - now: Returns the current time, from which a time to live counts.
-    func reply(for object: Object, latest: Sibling?, at sent: UInt64, now: () -> UInt64) -> Reply {
+    func reply(for object: Object, latest: Int?, at sent: UInt64, now: () -> UInt64) -> Reply {
         switch self {
         case .string(let rejectsCollections):
-            guard case .value(let bytes, let type)? = latest?.content else { return .null }
+            guard let latest, case .value(let bytes, let type) = object.siblings[latest].content else { return .null }
             if type.isEmpty || ValueKind(contentType: type) == .string { return .bulk(bytes) }
             return rejectsCollections ? .wrongType : .null
         case .command(let command, let arguments):
-            var state = ProgramState(reading: latest, at: now())
+            var state = ProgramState(reading: latest.map { object.siblings[$0] }, at: now())
             return command.run(arguments, on: &state)
         case .commands(let transaction):
-            return transaction.reply(for: ProgramState(reading: latest, at: now()))
+            return transaction.reply(for: ProgramState(reading: latest.map { object.siblings[$0] }, at: now()))
         case .siblings:
             return .array(object.isDeleted(at: sent) ? [] : Self.siblings(of: object.ended(at: sent)))
         case .size(let keyBytes):
