@@ -474,11 +474,12 @@ let package = Package(
             "NodeRuntime",
             [
                 "ArchivePlaces", "Causality", "ClusterArchive", "ClusterBackup", "ClusterMessages",
-                "ConnectionAdmission", "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing",
+                "ConnectionAdmission", "Consensus", "Coordinator", "Gossip", "GroupKinds", "GroupSnapshots", "Hashing",
                 "IdealComponents", "KeyQueries", "NodeControl", "NodeGate", "NodeMetrics", "NodeRequests",
-                "PortFixture", "PosixDisk", "RPC", "RPCFraming", "RedisCommands", "ReplicaSync", "RequestTracing",
-                "Ring", "RowGroups", "Standby", "StateMachines", "Storage", "StoreFixture", "TableEngine", "TableItems",
-                "VirtualDisk", inMemoryTracing, logging, nioCore, nioEmbedded, nioPosix, tracing,
+                "PortFixture", "PosixDisk", "RPC", "RPCFraming", "RedisCommands", "RedisScripts", "ReplicaSync",
+                "RequestTracing", "Ring", "RowGroups", "Standby", "StateMachines", "Storage", "StoreFixture",
+                "TableEngine", "TableItems", "VirtualDisk", inMemoryTracing, logging, nioCore, nioEmbedded, nioPosix,
+                tracing,
             ]),
         module(
             "NodeSettings", in: "Node",

@@ -34,8 +34,8 @@ import VirtualDisk
         if isExpiry { delete.stage = .backdated(HybridTimestamp(milliseconds: 4)) }
         _ = try perform(.write(delete))
         object.write(Self.value, timestamp: HybridTimestamp(milliseconds: 6), seeing: .everythingHere, as: coordinator)
-        let copy = ClientWrite(replicating: object, token: Self.token, key: Self.key, generation: .first)
-        #expect(try (perform(.write(copy)) == .accepted) == isExpiry)
+        let copy = StoreOperation.replicate(token: Self.token, key: Self.key, object: object)
+        #expect(try (perform(copy) == .accepted) == isExpiry)
     }
 
     @Test(arguments: [(UInt64(2000), true), (200_000, false)])

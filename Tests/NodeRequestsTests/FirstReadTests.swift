@@ -91,7 +91,7 @@ import Testing
         let others = Self.sends(run.receive(.prepared(call, .written(object: object, dot: dot))))
         _ = run.receive(.replicaResponse(others[0], .differentView(.zero)))
         let again = run.wait(.milliseconds(100))
-        let early = run.receive(.committed(try #require(Self.writes(again).first).call, nil))
+        let early = run.receive(.committed(try #require(RequestShardTests.merges(again).first), nil))
         #expect(RequestShardTests.replies(early).isEmpty)
         let late = run.receive(.replicaResponse(try #require(Self.sends(again).first), .stored(durable: true)))
         #expect(RequestShardTests.replies(late).map(\.dot) == [dot])

@@ -34,19 +34,20 @@ import VirtualDisk
     /// Votes for a delete, and returns its dot.
     @discardableResult
     private func voteForDelete(in round: UInt64) throws -> Dot {
+        var dot: Dot?
         let change = store.changeRegister(
             token: token, key: key, merging: Object(promising: ballot(round)), generation: .first, isOfClient: true,
             wall: 1
-        ) { (copy: inout Object, actor: ActorID) -> Dot in
+        ) { copy, actor in
             var (vote, state) = (copy.vote, copy.visible)
-            let dot = state.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
+            dot = state.write(.tombstone, timestamp: .zero, seeing: .everythingHere, as: actor)
             vote.advance(to: state)
             vote.position = Vote.Position(ballot(round))
             copy.cast(vote)
-            return dot
         }
         try store.commit()
-        return try change.get().outcome
+        _ = try change.get()
+        return try #require(dot)
     }
 
     @Test func `a vote is on disk whatever the durability, and the identity says that there are registers`() throws {

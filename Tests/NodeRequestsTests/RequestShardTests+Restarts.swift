@@ -10,8 +10,7 @@ extension RequestShardTests {
     static func merges(_ effects: [RequestEffect]) -> [CallID] {
         effects.compactMap { effect in
             switch effect {
-            case .store(let call, .merge): call
-            case .store(let call, .write(let write)): if case .replica = write.stage { call } else { nil }
+            case .store(let call, .merge), .store(let call, .replicate): call
             default: nil
             }
         }

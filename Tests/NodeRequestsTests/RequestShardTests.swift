@@ -148,10 +148,7 @@ import Testing
         _ = run.receive(.replicaResponse(others[0], .differentView(.zero)))
         // The write restarts, and the object is passed to the store again.
         let again = run.wait(.milliseconds(30))
-        let merges: [CallID] = again.compactMap { effect in
-            if case .store(let call, .write) = effect { call } else { nil }
-        }
-        let own = try #require(merges.first)
+        let own = try #require(Self.merges(again).first)
         var effects = run.receive(.prepared(own, .refused(.busy)))
         effects += run.receive(.committed(own, nil))
         effects += run.wait(.seconds(10))

@@ -101,6 +101,9 @@ private final class RecordingShard: StoreClient {
         var marked: [DirtyPartition] = []
         var committed: [CallID: StorageFailure?] = [:]
         var order: [CallID] = []
+        var dots: [Dot] = []
+        /// The threads on which writes have got their dots.
+        var threads: [pthread_t] = []
     }
 
     let record = Mutex(Record())
@@ -111,7 +114,10 @@ private final class RecordingShard: StoreClient {
                 switch result {
                 case .refused(let refusal): record.refused[call] = refusal
                 case .partitionDirtied(let range): record.marked.append(range)
-                case .accepted, .written: break
+                case .written(_, let dot):
+                    record.dots.append(dot)
+                    record.threads.append(pthread_self())
+                case .accepted: break
                 }
             }
         }
@@ -203,6 +209,62 @@ struct StorageRunnerTests {
         }
         #expect(storage.submit([write(limit)], from: shard).isEmpty)
         await storage.close()
+    }
+
+    /// Submits new keys until one is prepared by this thread, which shows that the store is lent. Returns the next key.
+    private func borrow(_ storage: StorageRunner) async -> Int {
+        for number in 1... {
+            _ = await finish(storage)
+            try? await Task.sleep(for: .milliseconds(1))
+            let shard = RecordingShard()
+            _ = storage.submit([write(number)], from: shard)
+            if shard.record.withLock({ $0.threads == [pthread_self()] }) || Task.isCancelled { return number + 1 }
+        }
+        return 0
+    }
+
+    @Test("An idle store is prepared by the thread that submits, which never waits for a commit")
+    func lending() async throws {
+        let fileSystem = HaltingFileSystem()
+        let storage = try runner(on: fileSystem)
+        let next = await borrow(storage)
+        _ = await finish(storage)
+        let shard = RecordingShard()
+        fileSystem.gate.shut()
+        _ = storage.submit([write(next)], from: shard)
+        fileSystem.gate.waitForThread()
+        _ = storage.submit([write(next + 1)], from: shard)
+        #expect(shard.record.withLock { $0.dots.count == 1 && $0.committed.isEmpty })
+        fileSystem.gate.open()
+        await storage.close()
+        #expect(shard.record.withLock { $0.order.map(\.rawValue) } == [UInt64(next) + 1, UInt64(next) + 2])
+    }
+
+    @Test("Threads that borrow a pacing store in turn issue each dot once, and a stop commits all that it took")
+    func borrowers() async throws {
+        let node = try StoreFixture(on: VirtualFileSystem())
+        let storage = StorageRunner(store: node.store, home: node.home, engine: node.engine, observers: NodeObservers())
+        storage.note(lag: 200_000)
+        let (shard, sameKey) = (RecordingShard(), write(0).operation)
+        let taken = await withTaskGroup(of: Int.self) { group in
+            for thread in 0..<3 {
+                group.addTask {
+                    for number in 0... {
+                        let call = CallID(rawValue: UInt64(3 * number + thread + 1))
+                        let refused = storage.submit([.init(call: call, operation: sameKey)], from: shard)
+                        guard refused.isEmpty else { return number }
+                        if number.isMultiple(of: 4) { try? await Task.sleep(for: .microseconds(50)) }
+                        if thread == 0, number == 500 { await storage.close() }
+                    }
+                    return 0
+                }
+            }
+            return await group.reduce(0, +)
+        }
+        shard.record.withLock { record in
+            #expect(taken > 500 && record.order.count == taken && record.committed.values.allSatisfy { $0 == nil })
+            #expect(record.dots.map(\.counter) == Array(1...UInt64(taken)))
+        }
     }
 
     @Test("Waiting operations are also limited in bytes, except for hints and for a single large operation")

@@ -18,8 +18,8 @@ import Testing
     @Test func `its size includes the context that comes with it`() {
         let dot = Dot(actor: ActorID(node: .zero, epoch: 1), counter: 1)
         let object = Object(Sibling(dot: dot, timestamp: HybridTimestamp(rawValue: 1), content: .tombstone))
-        var (recovered, replicated) = (write, write)
-        (recovered.recovered, replicated.stage) = (object, .replica(object))
-        #expect([write, recovered, replicated].map(\.variableByteCount) == [8, 40, 40])
+        var (recovered, informed) = (write, write)
+        (recovered.recovered, informed.stage) = (object, .informed(by: object))
+        #expect([write, recovered, informed].map(\.variableByteCount) == [8, 40, 40])
     }
 }

@@ -29,6 +29,17 @@ package enum RedisInterpreter {
         }
     }
 
+    /// Returns such a function for an event loop. It throws at a script, and if a transaction exceeds a millisecond.
+    package static func quick(within timeLimit: Duration) -> ProgramInterpreter {
+        { (bytes, state) throws(RequestFailure) in
+            let refusal: RequestFailure = .busy(retryAfterMilliseconds: 0)
+            guard let program = try? Program(decoding: bytes) else { throw refusal }
+            return try program.output(on: &state, within: min(timeLimit, .milliseconds(1))) {
+                (_, _) throws(RequestFailure) in throw refusal
+            }
+        }
+    }
+
     /// Runs a script of a database.
     package static func run(_ script: Program.Script, in context: inout Program.Context) throws(RequestFailure) -> Reply
     {

@@ -10,4 +10,6 @@ package enum ObjectSize {
     /// The size above which an object travels alone and uncompressed, and the status names its key. One member does
     /// not accept as much from clients.
     @inlinable package static var large: Int { 16 << 20 }
+    /// The size up to which an event loop may prepare the write of an object itself.
+    @inlinable package static var small: Int { 16 << 10 }
 }

@@ -11,6 +11,8 @@ extension PlantedBug {
     package static var epochsAreNotReserved: PlantedBug { PlantedBug() }
     /// A replica overwrites its copy with another's unread, although that has not seen all of it.
     package static var copyIsOverwrittenUnread: PlantedBug { PlantedBug() }
+    /// An event loop prepares a write as that of a new key, because the old copy is not in the page cache.
+    package static var uncachedCopyIsAbsent: PlantedBug { PlantedBug() }
     /// A delete removes the key's record at once, without proof that no node has an older copy (riak_kv#1777,
     /// scylladb#3560).
     package static var deleteForgetsTheKey: PlantedBug { PlantedBug() }

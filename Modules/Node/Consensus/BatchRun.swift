@@ -70,6 +70,9 @@ package struct BatchRun: Sendable {
         self.refusalOfGrowth = refusalOfGrowth
     }
 
+    /// Whether an event loop may try it.
+    package var isSmall: Bool { entries.areSmall(beside: basis.copy) }
+
     /// Runs the operations, one after the other. `clock` returns the node's time.
     package func perform(at time: CommonTime, interpreter: ProgramInterpreter?, clock: () -> Instant) -> Result {
         var evaluation: Evaluation = Evaluation(

@@ -113,6 +113,11 @@ package struct Proposal: Sendable {
 extension [Proposal.Entry] {
     /// Whether the clients of all operations get only the last write of a key, as those of the Redis port do.
     package var areOfLastWrite: Bool { allSatisfy { $0.operation.siblings == .latest } }
+
+    /// Returns whether an event loop may run these on a copy: they are few, and small together with it.
+    func areSmall(beside copy: Object) -> Bool {
+        count <= 16 && reduce(copy.encodedByteLimit) { $0 + $1.operation.encodedByteLimit } <= ObjectSize.small
+    }
 }
 
 /// What a proposer remembers of a vote that it has cast.

@@ -33,7 +33,7 @@ package enum RegisterStep: Sendable {
     /// A proposer chooses a ballot above this one and above that of its own copy, and promises it.
     case promise(above: Ballot, bootID: UInt64, attempt: UInt64, generation: ReapGeneration)
     /// A proposer runs its batch, and votes.
-    case propose(Proposal)
+    indirect case propose(Proposal)
     /// A proposer removes what a vote hides, if the copy still has this one, which is chosen.
     case fold(Vote.Position)
     /// A proposer reads its copy, as the basis of a ``BatchRun``. Nothing is synced.
@@ -44,7 +44,7 @@ package enum RegisterStep: Sendable {
         case done
         /// The ballot was promised at this time, in milliseconds since 1970.
         case promised(wall: UInt64)
-        case proposed(Proposal.Outcome)
+        indirect case proposed(Proposal.Outcome)
     }
 
     /// The copies of other replicas that the step brings.
@@ -61,6 +61,17 @@ package enum RegisterStep: Sendable {
         switch self {
         case .promise, .propose, .read: true
         case .exchange, .fold: false
+        }
+    }
+
+    /// Whether it brings few bytes, and has no programs for the store to run.
+    package var isSmall: Bool {
+        guard case .propose(let proposal) = self else { return incoming.encodedByteLimit <= ObjectSize.small }
+        switch proposal.work {
+        case .entries(let entries, _):
+            return entries.areSmall(beside: proposal.answers) && !entries.contains(where: \.operation.isProgram)
+        case .result(let result):
+            return proposal.answers.encodedByteLimit + result.object.encodedByteLimit <= ObjectSize.small
         }
     }
 

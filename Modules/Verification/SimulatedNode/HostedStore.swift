@@ -35,6 +35,9 @@ final class HostedStore {
     /// Since when the node has waited for the next commit.
     private var commitBegan: Instant?
     private var now: Instant = .zero
+    /// How often event loops may still add to the batch, before the write thread takes the store back.
+    private var lentTurns: Int = 0
+    private var passCount: Int = 0
 
     init(
         _ store: ObjectStore, on engine: any StorageEngine, identity: IdentityFile, configuration: NodeConfiguration,
@@ -112,12 +115,28 @@ final class HostedStore {
         }
     }
 
-    /// Prepares the waiting operations. An asynchronous node does not do this while a commit is in progress.
+    /// Prepares the waiting operations. An asynchronous node begins most batches as its event loops would, without
+    /// waiting for the disk. Afterwards it prepares nothing until the commit.
     func prepareOperations(into inbox: inout Inbox) {
-        guard !queue.isEmpty, pass == nil || !configuration.isAsynchronous else { return }
+        guard mayPrepare else { return }
+        if pass == nil, configuration.isAsynchronous {
+            passCount += 1
+            lentTurns = passCount % 4
+        }
+        prepareQueue(into: &inbox)
+    }
+
+    private var mayPrepare: Bool { !queue.isEmpty && (pass == nil || lentTurns > 0 || !configuration.isAsynchronous) }
+
+    private func prepareQueue(into inbox: inout Inbox) {
         var next = queue.takeAll()
         if let pass = pass.take() { next = pass.followed(by: next) }
-        pass = prepare(&next) ? next : nil
+        let isPrepared: Bool =
+            lentTurns > 0
+            && next.prepareWithoutWaiting(
+                on: store, room: store.allocatedRoom, time: time, clock: { now }, limits: configuration.commitLimits)
+        lentTurns = isPrepared ? lentTurns - 1 : 0
+        pass = lentTurns > 0 || prepare(&next) ? next : nil
         readMailbox(into: &inbox)
     }
 
@@ -138,7 +157,7 @@ final class HostedStore {
 
     /// Stores the prepared operations as one batch. Values that expire up to `endedBy` have certainly expired.
     func commit(endedBy: UInt32, into inbox: inout Inbox, _ effects: inout Effects<NodeEffect>) -> StorageFailure? {
-        prepareOperations(into: &inbox)
+        if exchange(&lentTurns, with: 0) > 0 || mayPrepare { prepareQueue(into: &inbox) }
         if let began = commitBegan.take() {
             disk.endWork(since: began)
             if !store.isBatchEmpty { disk.noteCommit(of: store.batchByteCount, since: began, at: now) }

@@ -33,8 +33,8 @@ package struct NodeConfiguration: Sendable {
     /// Whether reads by hash share frames, as in a server. A driver that follows single messages leaves it off.
     package var bundlesReads: Bool = false
     /// Whether tasks take time, as in a server. If so, the driver decides when each ``NodeTask`` is performed, and
-    /// operations that arrive during a commit wait for the next. If not, tasks are performed at once, and all
-    /// operations join the next commit.
+    /// operations that arrive after the first few of a commit wait for the next. If not, tasks are performed at once,
+    /// and all operations join the next commit.
     package var isAsynchronous = false
     /// The rarity of slow reads: one in this many reads of the store waits for the disk, as a ``NodeTask``. 0 if none
     /// does.

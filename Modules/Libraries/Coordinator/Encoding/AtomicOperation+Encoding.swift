@@ -13,7 +13,7 @@ import StateMachines
 // An expiry is 1 byte: 0 never, 1 at, 2 after, 3 that of the old value. 1 and 2 have milliseconds in 8 bytes, not 0.
 
 extension AtomicOperation {
-    var encodedByteLimit: Int {
+    package var encodedByteLimit: Int {
         var count = 44
         switch condition {
         case .always, .absent, .present, .expires: break

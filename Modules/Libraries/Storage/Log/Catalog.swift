@@ -66,6 +66,13 @@ struct Catalog: ~Copyable {
         indexes.forEachSlot(of: token, in: space, body)
     }
 
+    /// Returns the slot of a token's object, unless it has none or several.
+    func onlyObject(of token: UInt64) -> Slot? {
+        var (last, count): (Slot?, Int) = (nil, 0)
+        forEachSlot(of: token, in: .objects) { if !$0.isDrop { (last, count) = ($0, count + 1) } }
+        return count == 1 && !isClosed ? last : nil
+    }
+
     /// Returns the slot of a record, or `nil` if there is none.
     func slot(of token: UInt64, sequence: UInt64, in space: Space) -> Slot? {
         indexes.slot(of: token, sequence: sequence, in: space)

@@ -85,9 +85,7 @@ extension LogEngine {
     /// Returns the hash of a token's only object, unless damage is known in its segment. Never touches the disk.
     func hash(ofSoundObjectAt token: UInt64) -> UInt64? {
         catalog.withLock { catalog in
-            var (last, count): (Slot?, Int) = (nil, 0)
-            catalog.forEachSlot(of: token, in: .objects) { if !$0.isDrop { (last, count) = ($0, count + 1) } }
-            guard count == 1, !catalog.isClosed, let last, let index = catalog.index(of: last.segment),
+            guard let last = catalog.onlyObject(of: token), let index = catalog.index(of: last.segment),
                 catalog.segments[index].condition == .sound, !catalog.segments[index].hasFailedReads
             else { return nil }
             return last.hash

@@ -22,13 +22,20 @@ extension LogEngine {
 
     /// Reads a record if it is in memory (``StorageEngine/getIfCached(_:token:key:)``).
     public func getIfCached(_ space: Space, token: UInt64, key: ByteBuffer) throws(StorageFailure) -> CachedRead {
+        try getIfCached(space, token: token, key: key, byteLimit: ObjectSize.large)
+    }
+
+    /// Does the same, but leaves a record of more than `byteLimit` bytes to a thread that may wait.
+    func getIfCached(
+        _ space: Space, token: UInt64, key: ByteBuffer, byteLimit: Int
+    ) throws(StorageFailure) -> CachedRead {
         var older: [Candidate] = []
         guard let newest = try newest(of: token, in: space, older: &older) else { return .absent }
-        if older.isEmpty { return try findIfCached(newest, token: token, key: key, in: space) }
+        if older.isEmpty { return try findIfCached(newest, token: token, key: key, in: space, byteLimit: byteLimit) }
         var isDamaged = false
         for candidate in [newest] + older.reversed() {
             do throws(StorageFailure) {
-                let result = try findIfCached(candidate, token: token, key: key, in: space)
+                let result = try findIfCached(candidate, token: token, key: key, in: space, byteLimit: byteLimit)
                 if result != .absent { return result }
             } catch .damaged {
                 isDamaged = true
@@ -40,10 +47,10 @@ extension LogEngine {
 
     /// Reads one candidate if it is in memory. The result is `absent` if it has another key.
     private func findIfCached(
-        _ candidate: Candidate, token: UInt64, key: ByteBuffer, in space: Space
+        _ candidate: Candidate, token: UInt64, key: ByteBuffer, in space: Space, byteLimit: Int
     ) throws(StorageFailure) -> CachedRead {
         // Copying and checking a large record would hold up the caller as long as the disk does.
-        guard !candidate.isGivenUp, candidate.slot.byteCount <= ObjectSize.large,
+        guard !candidate.isGivenUp, candidate.slot.byteCount <= byteLimit,
             let bytes = try candidate.file.readIfCached(candidate.slot.byteCount, at: candidate.slot.offset)
         else { return .wouldBlock }
         switch candidate.examine(bytes, at: bytes.readerIndex, token: token, key: key) {

@@ -14,6 +14,9 @@ extension LogEngine {
         }
     }
 
+    /// The number of bytes that are allocated ahead of the log's end.
+    var allocatedRoom: Int { writer.withLock { $0.active.map { $0.allocated - $0.end } ?? 0 } }
+
     /// Makes sure that `byteCount` bytes fit after the end of the log. Unless batches are large, the new space is
     /// filled with zeros, so that syncs change no metadata.
     func makeRoom(for byteCount: Int, _ use: SpaceUse, _ writer: inout Writer) throws(StorageFailure) {

@@ -51,6 +51,10 @@ struct Batch {
     /// It stays the same for the next batch.
     var memoryPressure: MemoryPressure = .none
 
+    /// See ``ObjectStore/roomWithoutWaiting``.
+    var roomWithoutWaiting: Int?
+    var mayWait: Bool { roomWithoutWaiting == nil }
+
     private let reader: ObjectReader
     /// The index of the last operation on each object. The objects are not kept, because few are needed again, and
     /// freeing thousands after the commit would miss the processor's caches for each.
@@ -93,7 +97,7 @@ struct Batch {
         let loss = reader.engine.lossSequence
         let found: Record?
         do throws(StorageFailure) {
-            found = try reader.engine.get(.objects, token: token, key: key)
+            found = try storedRecord(token: token, key: key)
         } catch .damaged {
             return LocalCopy(isKnown: false)
         }
@@ -105,6 +109,19 @@ struct Batch {
         return LocalCopy(
             object: stored.object, epoch: stored.epoch, sequence: record.sequence,
             isKnown: ObjectReader.isNewest(stored.object, sequence: record.sequence, loss: loss))
+    }
+
+    /// Reads a record. Throws ``StorageFailure/busy`` if that would wait for the disk, and must not.
+    private func storedRecord(token: UInt64, key: ByteBuffer) throws(StorageFailure) -> Record? {
+        guard !mayWait, let log = reader.logEngine else {
+            return try reader.engine.get(.objects, token: token, key: key)
+        }
+        switch try log.getIfCached(.objects, token: token, key: key, byteLimit: ObjectSize.small) {
+        case .found(let record): return record
+        case .absent: return nil
+        case .wouldBlock where PlantedBug.uncachedCopyIsAbsent.isPlanted: return nil
+        case .wouldBlock: throw .busy
+        }
     }
 
     /// Returns the entry of a key's value, if the batch has not changed it, and it is alone under its token. Reads only
@@ -122,17 +139,16 @@ struct Batch {
         guard memoryPressure == .none, reader.engine.lossSequence == 0, let hash = object.hashBeforeLastWrite(key: key),
             lastOperations[Name(token: token, key: key)] == nil
         else { return nil }
-        let entries: [IndexEntry] = reader.engine.scan(.objects, tokens: token...token, after: nil, limit: 2)
-        guard entries.count == 1, entries[0].hash == hash || PlantedBug.copyIsOverwrittenUnread.isPlanted else {
-            return nil
-        }
-        return entries[0].sequence
+        guard let only = reader.onlyRecord(of: token), only.hash == hash || PlantedBug.copyIsOverwrittenUnread.isPlanted
+        else { return nil }
+        return only.sequence
     }
 
     /// Returns whether the disk has space for `more` bytes in addition to the batch.
     mutating func hasRoom(for more: Int, _ use: SpaceUse, in part: ReservePart? = nil) -> Bool {
         // The framing of a record takes less than 128 bytes.
         let needed = byteCount + more + (records.count + 1) * 128
+        if let room = roomWithoutWaiting { return needed <= room }
         if needed <= confirmedRoom { return true }
         // Each question may be a system call, so a large batch asks for more than it needs.
         if records.count >= 64, reader.engine.hasRoom(for: 2 * needed, .write) {

@@ -9,8 +9,6 @@ package struct ClientWrite: Sendable {
         case first
         /// The first stage of a write that has read first, and also replaces this copy of other replicas.
         case informed(by: Object)
-        /// Another replica stores the object that the coordinator has made, and looks for what that has not seen.
-        case replica(Object)
         /// The first stage of an early expiry, with a timestamp that is given.
         case backdated(HybridTimestamp)
         /// The coordinator of a page's delete removes its copy without a tombstone, in place of the first stage.
@@ -94,7 +92,7 @@ package struct ClientWrite: Sendable {
         get { box.fields.recovered }
         set { ownBox().fields.recovered = newValue }
     }
-    /// The generation under which ``recovered`` was read, or the object of the stages `informed` and `replica`.
+    /// The generation under which ``recovered`` was read, or the object of the stage `informed`.
     package var generation: ReapGeneration {
         get { box.fields.generation }
         set { ownBox().fields.generation = newValue }
@@ -113,8 +111,7 @@ package struct ClientWrite: Sendable {
 
     /// The size of the key, the value and the context that comes with them in memory, in bytes.
     package var variableByteCount: Int {
-        let object: Object? = if case .replica(let object) = stage { object } else { copyOfOthers }
-        return key.readableBytes + content.byteCount + (object?.context.entryCount ?? 0) * 32
+        key.readableBytes + content.byteCount + (copyOfOthers?.context.entryCount ?? 0) * 32
     }
 
     /// Creates a write from its parts.
@@ -127,15 +124,6 @@ package struct ClientWrite: Sendable {
             Fields(
                 token: token, key: key, content: content, seeing: seeing, precondition: precondition, expiry: expiry,
                 recovered: recovered, generation: generation, latest: latest))
-    }
-
-    /// Creates a write without a context at one of its replicas, from the object that its coordinator has made.
-    /// The store uses only that object. The content gives the write its size in the store's queue.
-    package init(replicating object: Object, token: UInt64, key: ByteBuffer, generation: ReapGeneration) {
-        self.init(
-            token: token, key: key, content: object.replacingWrite?.content ?? .tombstone, seeing: .everythingHere,
-            generation: generation)
-        stage = .replica(object)
     }
 
     private mutating func ownBox() -> Box {

@@ -2,6 +2,7 @@ import Causality
 import PlantedBugs
 import Ring
 import StateMachines
+import Synchronization
 
 /// Reads objects and hints. Any number of threads can use it, at the same time as the one that writes.
 package struct ObjectReader: Sendable {
@@ -103,6 +104,15 @@ package struct ObjectReader: Sendable {
     /// Returns the entries of one token in the index, at most 64. Nearly always, there is at most one.
     package func entries(of token: UInt64) -> [IndexEntry] {
         engine.scan(.objects, tokens: token...token, after: nil, limit: 64)
+    }
+
+    /// Returns what the index has of a token's object, unless it has none or several.
+    func onlyRecord(of token: UInt64) -> (hash: UInt64, sequence: UInt64)? {
+        if let logEngine {
+            return logEngine.catalog.withLock { $0.onlyObject(of: token) }.map { ($0.hash, $0.sequence) }
+        }
+        let entries: [IndexEntry] = entries(of: token)
+        return entries.count == 1 ? (entries[0].hash, entries[0].sequence) : nil
     }
 
     /// Returns the objects of these entries in the same order. One is `nil` if it was replaced or dropped in the

@@ -7,9 +7,9 @@ import Synchronization
 /// The objects and hints of one node, in a storage engine. It merges copies from other replicas, gives each client's
 /// write its dot, and commits operations in groups.
 ///
-/// One thread owns it. It passes each waiting operation to ``prepare(_:wall:)``, and then calls ``commit()``: one batch
-/// in the engine, and one sync. An operation sees the earlier ones of its batch. A prepared object may be sent to other
-/// replicas before the commit, but it must not be acknowledged.
+/// One thread at a time uses it. Each waiting operation is passed to ``prepare(_:wall:)``, and then ``commit()`` makes
+/// one batch in the engine, and one sync. An operation sees the earlier ones of its batch. A prepared object may be
+/// sent to other replicas before the commit, but it must not be acknowledged.
 ///
 /// Invariants:
 /// - A stored object is the merge of everything that was stored under its key, so its context only grows, until
@@ -107,11 +107,15 @@ import Synchronization
                 case .first, .informed, .backdated:
                     return try writer.write(write, wall: wall, through: &gate, into: &batch)
                 case .discard:
-                    return try discard(write, under: reader.generation) ?? PageDiscarder.coordinated
-                case .replica(let object) where PageDiscarder.isOrder(object, for: write.key):
-                    return try discard(write, under: write.generation) ?? .accepted
-                case .replica(let object): return try writer.replicate(write, as: object, wall: wall, into: &batch)
+                    return try discard(token: write.token, key: write.key, under: reader.generation)
+                        ?? PageDiscarder.coordinated
                 }
+            case .replicate(let token, let key, let object, let generation):
+                if PageDiscarder.isOrder(object, for: key) {
+                    return try discard(token: token, key: key, under: generation) ?? .accepted
+                }
+                if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
+                return try writer.replicate(object, token: token, key: key, wall: wall, into: &batch)
             case .merge(let token, let key, let object, let generation):
                 if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
                 let incoming = discarder.tombstone(replacing: object, key: key) ?? object
@@ -133,6 +137,18 @@ import Synchronization
         }
     }
 
+    /// The space that the log has allocated ahead, in bytes. Getting it may wait for the disk. If a snapshot ends the
+    /// segment first, a batch of this size may have to use the reserve.
+    package var allocatedRoom: Int { reader.logEngine?.allocatedRoom ?? 0 }
+
+    /// If it is set, writes, copies and atomic steps of plain keys do not wait for the disk, and the batch stays within
+    /// this size. An operation that would exceed that, or whose old copy is large or not cached, gets
+    /// ``StoreRefusal/storage(_:)``. Only another attempt without this limit shows whether such a refusal holds.
+    package var roomWithoutWaiting: Int? {
+        get { batch.roomWithoutWaiting }
+        set { batch.roomWithoutWaiting = newValue }
+    }
+
     /// Adds a step of an atomic operation to the batch, which is then synced, whatever the configured durability.
     ///
     /// - Parameters:
@@ -141,10 +157,10 @@ import Synchronization
     ///   - intent: What the proposer announces for a step that writes nothing itself, such as a promise.
     ///   - isRead: Whether `change` only looks at the copy, so that nothing depends on a sync.
     ///   - change: Changes the copy, with the actor for new dots.
-    package func changeRegister<Outcome: Sendable>(
+    package func changeRegister(
         token: UInt64, key: ByteBuffer, merging incoming: Object, generation: ReapGeneration, isOfClient: Bool,
-        intent: Growth? = .stays, isRead: Bool = false, wall: UInt64, _ change: (inout Object, ActorID) -> Outcome
-    ) -> Result<RegisterChange<Outcome>, StoreRefusal> {
+        intent: Growth? = .stays, isRead: Bool = false, wall: UInt64, _ change: (inout Object, ActorID) -> Void
+    ) -> Result<RegisterChange, StoreRefusal> {
         if let refusal = reader.refusal(ofCopyFrom: generation) { return .failure(refusal) }
         if isOfClient {
             do throws(StorageFailure) { try gate.admit() } catch { return .failure(.storage(error)) }
@@ -152,23 +168,26 @@ import Synchronization
         }
         reader.shared.hasBegunVote.store(true, ordering: .sequentiallyConsistent)
         do throws(StoreRefusal) {
-            let (outcome, copy, hash, actor) = try writer.changeRegister(
+            let (copy, hash, actor) = try writer.changeRegister(
                 token: token, key: key, merging: incoming, intent: intent, isOfClient: isOfClient, wall: wall,
                 through: &gate, into: &batch, change)
             if !isRead { batch.needsSync = true }
             return .success(
                 RegisterChange(
-                    outcome: outcome, copy: copy, hash: hash, actor: actor, limits: limits(of: key),
+                    copy: copy, hash: hash, actor: actor, limits: limits(of: key),
                     forgettings: reader.isComplete ? reader.forgettings : nil))
         } catch {
             return .failure(error)
         }
     }
 
+    /// Whether each commit waits for the disk.
+    package var syncsEachCommit: Bool { configuration.durability == .sync }
+
     /// Has the next commit sync all batches so far. Returns `false`, and does nothing, if each commit does that anyway.
     @discardableResult
     package func requestSync() -> Bool {
-        guard configuration.durability != .sync else { return false }
+        guard !syncsEachCommit else { return false }
         batch.needsSync = true
         return true
     }
@@ -180,11 +199,11 @@ import Synchronization
 
     /// Removes a page and its hints, or returns the refusal.
     private func discard(
-        _ write: ClientWrite, under generation: ReapGeneration
+        token: UInt64, key: ByteBuffer, under generation: ReapGeneration
     ) throws(StorageFailure) -> PreparedOperation? {
         if let refusal = reader.refusal(ofCopyFrom: generation) { return .refused(refusal) }
-        try discarder.discard(token: write.token, key: write.key, in: &batch)
-        hints.dropAll(token: write.token, key: write.key, in: &batch)
+        try discarder.discard(token: token, key: key, in: &batch)
+        hints.dropAll(token: token, key: key, in: &batch)
         return nil
     }
 

@@ -46,7 +46,7 @@ struct ObjectWriter {
         let part: ReservePart? = isClosed ? write.content.reservePart : nil
         let use: SpaceUse = isDelete || part != nil ? .delete : .write
         let hasRoom = batch.hasRoom(for: byteCount, use, in: part)
-        if use == .write { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
+        if use == .write, hasRoom || batch.mayWait { writeGate.checkedRoom(for: byteCount, found: hasRoom) }
         guard hasRoom || hasRoomToShrink(object, by: write, in: &batch) else { return .refused(.storage(.full)) }
         func grownByteCount() -> Int {
             guard case .seen(let seen) = write.seeing, !seen.descends(from: object.context) else {
@@ -88,7 +88,7 @@ struct ObjectWriter {
         let timestamp: HybridTimestamp =
             switch write.stage {
             case .backdated(let given): given
-            case .first, .informed, .replica, .discard: clock.now(wall: wall)
+            case .first, .informed, .discard: clock.now(wall: wall)
             }
         if case .backdated = write.stage { expired.insert(write.token ^ timestamp.rawValue, at: wall) }
         let dot = object.write(
@@ -110,10 +110,8 @@ struct ObjectWriter {
     /// Stores the object that the coordinator has made of a write without a context. If the local copy has dots that
     /// the write has not seen, the result is `storedButUnseen`.
     mutating func replicate(
-        _ write: ClientWrite, as incoming: Object, wall: UInt64, into batch: inout Batch
+        _ incoming: Object, token: UInt64, key: ByteBuffer, wall: UInt64, into batch: inout Batch
     ) throws(StorageFailure) -> PreparedOperation {
-        if let refusal = reader.refusal(ofCopyFrom: write.generation) { return .refused(refusal) }
-        let (token, key): (UInt64, ByteBuffer) = (write.token, write.key)
         if let result = replaceUnread(with: incoming, token: token, key: key, wall: wall, in: &batch) { return result }
         let copy: Batch.LocalCopy = try batch.localCopy(token: token, key: key)
         let isStale: Bool =
@@ -194,10 +192,10 @@ struct ObjectWriter {
     }
 
     /// Merges a copy into the local one, and lets `change` go on with it. A damaged copy is not rebuilt.
-    mutating func changeRegister<Outcome>(
+    mutating func changeRegister(
         token: UInt64, key: ByteBuffer, merging incoming: Object, intent: Growth?, isOfClient: Bool, wall: UInt64,
-        through writeGate: inout WriteGate, into batch: inout Batch, _ change: (inout Object, ActorID) -> Outcome
-    ) throws(StoreRefusal) -> (outcome: Outcome, copy: Object, hash: UInt64, actor: ActorID) {
+        through writeGate: inout WriteGate, into batch: inout Batch, _ change: (inout Object, ActorID) -> Void
+    ) throws(StoreRefusal) -> (copy: Object, hash: UInt64, actor: ActorID) {
         let copy: Batch.LocalCopy
         do throws(StorageFailure) {
             copy = try batch.localCopy(token: token, key: key)
@@ -211,9 +209,9 @@ struct ObjectWriter {
         guard let epoch = epochs.epoch(after: copy, merging: incoming.context, into: object) else { throw .busy }
         let actor: ActorID = ActorID(node: epochs.actor, epoch: epoch)
         let contextOfHead: CausalContext? = ClosedKeys.contains(key) ? object.context : nil
-        let outcome = change(&object, actor)
+        change(&object, actor)
         guard isMerged || !object.isSameState(as: before) else {
-            return (outcome, object, object.hash(key: key), actor)
+            return (object, object.hash(key: key), actor)
         }
         guard object.fitsRecord else { throw .exceedsRecord }
         let byteCount = object.encodedByteLimit
@@ -222,7 +220,7 @@ struct ObjectWriter {
             part != nil
             ? .delete : SpaceUse(ofRegisterStepFrom: before, to: object, intent: intent, isOfClient: isOfClient)
         guard batch.hasRoom(for: key.readableBytes + byteCount, use, in: part) else {
-            if use == .write { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
+            if use == .write, batch.mayWait { writeGate.checkedRoom(for: key.readableBytes + byteCount, found: false) }
             throw .storage(.full)
         }
         // The promise for a new key comes before its value, and already takes its place in the index.
@@ -236,7 +234,7 @@ struct ObjectWriter {
         }
         let hash = batch.put(object, epoch: epoch, token: token, key: key, replacing: copy.sequence, isNew: copy.isNew)
         batch.noteIfUnchanged(object, since: copy)
-        return (outcome, object, hash, actor)
+        return (object, hash, actor)
     }
 
     private mutating func countRebuiltCopy() {

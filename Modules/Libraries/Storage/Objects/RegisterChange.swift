@@ -1,8 +1,7 @@
 import Causality
 
 /// A local copy after a step of an atomic operation.
-package struct RegisterChange<Outcome: Sendable>: Sendable {
-    package let outcome: Outcome
+package struct RegisterChange: Sendable {
     package let copy: Object
     package let hash: UInt64
     /// The issuer of new dots for the key.

@@ -4,9 +4,11 @@ import StateMachines
 
 /// A write to the object store.
 package enum StoreOperation: Sendable {
-    /// A client's write. Its coordinator's store adds it to the local copy, with a new dot. One without a context also
-    /// goes to the stores of the other replicas, which check what it has missed.
+    /// A client's write. Its coordinator's store adds it to the local copy, with a new dot.
     case write(ClientWrite)
+    /// What the coordinator has made of a write without a context. It is merged like a copy, and the store also checks
+    /// what the write has missed.
+    case replicate(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
     /// A copy from another replica, to be merged into the local one, and the generation under which it was read.
     case merge(token: UInt64, key: ByteBuffer, object: Object, generation: ReapGeneration = .first)
     /// A hint: this recipient lacks the local copy of the key.
@@ -24,8 +26,17 @@ package enum StoreOperation: Sendable {
     package var objectToken: UInt64? {
         switch self {
         case .write(let write): write.token
-        case .merge(let token, _, _, _), .dropIfUnchanged(let token, _): token
+        case .replicate(let token, _, _, _), .merge(let token, _, _, _), .dropIfUnchanged(let token, _): token
         case .hint, .dropHint, .clearDirty, .reaping: nil
+        }
+    }
+
+    /// Whether it is a write or a copy of a key that does not belong to a group.
+    package var storesPlainKey: Bool {
+        switch self {
+        case .write(let write): !ClosedKeys.contains(write.key)
+        case .replicate(_, let key, _, _), .merge(_, let key, _, _): !ClosedKeys.contains(key)
+        case .hint, .dropHint, .dropIfUnchanged, .clearDirty, .reaping: false
         }
     }
 }

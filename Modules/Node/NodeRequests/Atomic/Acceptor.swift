@@ -49,7 +49,7 @@ struct Acceptor {
 
     mutating func performed(_ slot: SlotID, _ result: RegisterTask.Result, into effects: inout [AtomicEffect]) {
         switch result {
-        case .success(let change):
+        case .success((_, let change)):
             work.change(slot) { work in
                 guard work.standing.vouches(for: change, in: work.partition, into: &effects) else {
                     return work.answer = change.abstention

@@ -29,7 +29,7 @@ package struct Submission: Sendable {
 /// An event of the atomic operations of a request shard.
 package enum AtomicEvent: Sendable {
     /// A shard of this node has an ``AtomicEffect/submit(_:)`` for this one.
-    case submitted(Submission)
+    indirect case submitted(Submission)
     /// A shard of this node has an ``AtomicEffect/respond(_:to:)`` for this one.
     case responded(KeyResponse?, to: Submission.Origin)
     /// A proposer has sent an exchange.
@@ -41,7 +41,7 @@ package enum AtomicEvent: Sendable {
     /// The store has committed the batch with a task that it has not rejected, or the commit has failed.
     case committed(CallID, StorageFailure?)
     /// An ``AtomicEffect/run(_:call:)`` has ended.
-    case ran(CallID, BatchRun.Result)
+    indirect case ran(CallID, BatchRun.Result)
 
     /// Decodes the exchange in a frame.
     package init(question frame: Frame, over connection: UInt32) throws(DecodingFailure) {
@@ -68,7 +68,7 @@ package enum AtomicEvent: Sendable {
 /// An effect of the atomic operations of a request shard.
 package enum AtomicEffect: Sendable {
     /// Pass an operation to the shard that proposes for its key, which may be this one.
-    case submit(Submission)
+    indirect case submit(Submission)
     /// Pass a response to the shard that has submitted the operation; `nil` if it was too late, and has not run.
     case respond(KeyResponse?, to: Submission.Origin)
     case send(Exchange, to: NodeID, call: CallID)
@@ -76,7 +76,7 @@ package enum AtomicEffect: Sendable {
     /// Pass a task to the store, after the operations of earlier effects.
     case store(RegisterTask)
     /// Perform a run, on a thread that neither requests nor the store wait for.
-    case run(BatchRun, call: CallID)
+    indirect case run(BatchRun, call: CallID)
     /// Call ``ControlPlane/storeHasForgotten(_:at:into:)``.
     case storeHasForgotten(UInt64)
     /// Count an attempt to get a batch chosen.

@@ -11,6 +11,8 @@ struct AtomicRequests {
     private var submitted: SlotTable<Assignment>
     private var proposers: Proposers
     private var acceptor: Acceptor
+    /// The effects of one event. It is empty between two, and keeps its memory.
+    private var effects: [AtomicEffect] = []
 
     init(configuration: ShardConfiguration) {
         submitted = SlotTable(capacity: configuration.requestLimit)
@@ -36,7 +38,6 @@ struct AtomicRequests {
     }
 
     mutating func handle(_ event: AtomicEvent, _ context: inout ShardContext) {
-        var effects: [AtomicEffect] = []
         switch event {
         case .responded(let response, let origin):
             if let assignment = submitted.remove(origin.slot) { Self.finish(assignment, with: response, &context) }
@@ -54,7 +55,7 @@ struct AtomicRequests {
         case .ran(let call, let result): propose(&context) { $0.ran(call, result, &$1) }
         case .committed(let call, let failure): propose(&context) { $0.committed(call, failure, &$1) }
         }
-        for effect in effects { context.emit(.atomic(effect)) }
+        emitEffects(&context)
     }
 
     mutating func expire(_ context: inout ShardContext) {
@@ -74,11 +75,20 @@ struct AtomicRequests {
     private mutating func propose(
         _ context: inout ShardContext, _ event: (inout Proposers, inout Proposers.Context) -> Void
     ) {
-        var own = Proposers.Context(view: context.view, down: context.down, now: context.now, effects: [])
+        var own = Proposers.Context(
+            view: context.view, down: context.down, now: context.now, effects: exchange(&effects, with: []))
         event(&proposers, &own)
         for node in own.disagreeing { context.disagree(with: node) }
         for token in own.stored { context.reportIfNotOwner(token) }
-        for effect in own.effects { context.emit(.atomic(effect)) }
+        effects = own.effects
+        own.effects = []
+        emitEffects(&context)
+    }
+
+    private mutating func emitEffects(_ context: inout ShardContext) {
+        guard !effects.isEmpty else { return }
+        for index in effects.indices { context.emit(.atomic(effects[index])) }
+        effects.removeAll(keepingCapacity: true)
     }
 
     private static func finish(_ assignment: Assignment, with response: KeyResponse?, _ context: inout ShardContext) {

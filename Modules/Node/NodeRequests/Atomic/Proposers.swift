@@ -65,14 +65,14 @@ struct Proposers {
     mutating func performed(_ call: CallID, _ result: RegisterTask.Result, _ context: inout Context) {
         guard let slot = rounds[call.slot], let proposer = proposers[slot] else { return }
         switch result {
-        case .success(let change):
+        case .success((let outcome, let change)):
             proposer.runner.performed(
-                change.outcome, leaving: BatchRun.Basis(change.copy, actor: change.actor, limits: change.limits))
+                outcome, leaving: BatchRun.Basis(change.copy, actor: change.actor, limits: change.limits))
             if let purpose = proposer.runner.pending?.purpose { return run(for: purpose, proposer, slot, &context) }
             guard let plan = proposer.round?.plan else { return }
             let counts = plan.view.standing.vouches(for: change, in: plan.partition, into: &context.effects)
             proposer.ownAnswer = counts ? .same : change.abstention
-            let step = proposer.coordination.performed(change.outcome, copy: change.copy)
+            let step = proposer.coordination.performed(outcome, copy: change.copy)
             guard case .send(let object, let positions) = step else { return apply(step, proposer, slot, &context) }
             var exchange: Exchange = Exchange(
                 key: proposer.key, object: object, hash: change.hash, fingerprint: plan.bootFingerprint,

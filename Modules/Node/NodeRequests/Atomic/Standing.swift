@@ -29,9 +29,7 @@ package struct Standing: Equatable, Sendable {
     }
 
     /// Returns whether a copy counts, and has the node catch up again if its store has forgotten something.
-    func vouches(
-        for change: RegisterChange<some Sendable>, in partition: PartitionID, into effects: inout [AtomicEffect]
-    ) -> Bool {
+    func vouches(for change: RegisterChange, in partition: PartitionID, into effects: inout [AtomicEffect]) -> Bool {
         guard let count = change.forgettings else { return false }
         if count > forgettings { effects.append(.storeHasForgotten(count)) }
         return count <= forgettings && !doubts(partition)

@@ -61,6 +61,9 @@ extension StoreOperation {
         switch self {
         case .write(let write):
             return overhead + write.variableByteCount
+        case .replicate(_, let key, let object, _):
+            let value: Int = object.siblings.indices.last.map { object.siblings[$0].content.byteCount } ?? 0
+            return overhead + key.readableBytes + value + object.context.entryCount * 32
         case .merge(_, let key, let object, _):
             let sum: Int = object.siblings.reduce(overhead + key.readableBytes + object.context.entryCount * 32) {
                 $0 + overhead + $1.content.byteCount

@@ -16,6 +16,8 @@ import Storage
 /// ```
 /// If a commit fails, the next batch is prepared with what the store contains then. The last batch may be empty,
 /// because a commit also writes what earlier ones left over.
+///
+/// An event loop can begin the batch, with ``prepareWithoutWaiting(on:room:time:clock:limits:)``.
 package struct StorePass {
     /// The limits of a batch.
     package struct Limits: Sendable {
@@ -26,6 +28,11 @@ package struct StorePass {
 
         /// Creates the limits that production uses.
         package init() {}
+
+        fileprivate func areReached(by count: Int, in store: ObjectStore) -> Bool {
+            count >= operations || store.batchByteCount >= min(bytes, store.batchByteLimit)
+                || store.deletedPageBytes >= bytes
+        }
     }
 
     /// A task that only reads, with its callback.
@@ -48,6 +55,8 @@ package struct StorePass {
 
     // The current batch:
     private var count = 0
+    /// Whether it has work that an event loop could not prepare.
+    private var hasSlowWork: Bool = false
     private var reads: [Read] = []
     /// The reads whose answers hold only if the batch is synced.
     private var readsAfterSync: [Read] = []
@@ -71,11 +80,14 @@ package struct StorePass {
     /// Returns this pass with the work of another one after its own. The work may join the current batch.
     package consuming func followed(by other: StorePass) -> StorePass {
         var pass = self
-        pass.work += other.work
+        if pass.work.isEmpty { pass.work = other.work } else { pass.work += other.work }
         pass.rejectedHints.merge(other.rejectedHints) { $1 }
         pass.isLast = false
         return pass
     }
+
+    /// The number of operations and steps in the batch, or 0 unless event loops could have prepared all of them.
+    package var countIfQuick: Int { hasSlowWork ? 0 : count }
 
     /// The IDs of the batch's operations, in order.
     package var calls: [CallID] { stored.flatMap(\.calls) }
@@ -99,19 +111,12 @@ package struct StorePass {
             shard.prepared([(.ignored, .partitionDirtied(dirtyPartition))])
         }
         rejectedHints = [:]
-        func isFull(_ count: Int) -> Bool {
-            count >= limits.operations || store.batchByteCount >= min(limits.bytes, store.batchByteLimit)
-                || store.deletedPageBytes >= limits.bytes
-        }
+        func isFull(_ count: Int) -> Bool { limits.areReached(by: count, in: store) }
         while !isFull(count) {
-            if let (rest, shard) = operations {
-                let left: ArraySlice<StoreQueue.Operation> = prepare(
-                    rest, of: shard, on: store, time: time, clock: clock, isFull: isFull)
-                operations = left.isEmpty ? nil : (left, shard)
-            } else if let (rest, shard) = registers {
-                let left: ArraySlice<RegisterTask> = perform(
-                    rest, of: shard, on: store, time: time, clock: clock, isFull: isFull)
-                registers = left.isEmpty ? nil : (left, shard)
+            if operations != nil {
+                prepareOperations(on: store, mayWait: true, time: time, clock: clock, limits: limits)
+            } else if registers != nil {
+                performSteps(on: store, mayWait: true, time: time, clock: clock, limits: limits)
             } else if var writing = task {
                 while !isFull(count), !writing.rest.isEmpty {
                     if let tokens = writing.rest.indices.prefetchGroup({ writing.rest[$0].objectToken }) {
@@ -120,7 +125,7 @@ package struct StorePass {
                     if case .refused = store.prepare(writing.rest.removeFirst(), wall: time.wall) {
                         writing.isDone = false
                     }
-                    count += 1
+                    (count, hasSlowWork) = (count + 1, true)
                 }
                 task = writing
                 if writing.promisesDisk { store.requestSync() }
@@ -135,6 +140,36 @@ package struct StorePass {
             }
         }
         return true
+    }
+
+    /// Prepares small operations and atomic steps of plain keys, in their order, and reports the results. Returns
+    /// `false` if it has stopped at other work, at a copy that is not cached, or at the end of `room`
+    /// (``ObjectStore/allocatedRoom``).
+    package mutating func prepareWithoutWaiting(
+        on store: ObjectStore, room: Int, time: CommonTime, clock: () -> Instant, limits: Limits = Limits()
+    ) -> Bool {
+        guard rejectedHints.isEmpty, task == nil else { return false }
+        store.roomWithoutWaiting = room
+        defer { store.roomWithoutWaiting = nil }
+        while operations == nil, registers == nil {
+            switch work.first {
+            case .work(.operations(let next, let shard)):
+                operations = (next[...], shard)
+                prepareOperations(on: store, mayWait: false, time: time, clock: clock, limits: limits)
+            case .registers(let next, let shard):
+                registers = (next[...], shard)
+                performSteps(on: store, mayWait: false, time: time, clock: clock, limits: limits)
+            case .work:
+                return false
+            case nil:
+                // The operations are freed while they are in the processor's caches.
+                work = []
+                return true
+            }
+            work.removeFirst()
+        }
+        hasSlowWork = true
+        return false
     }
 
     private mutating func begin(_ work: StoreQueue.Entry, on store: ObjectStore, _ identity: IdentityFile) {
@@ -156,58 +191,63 @@ package struct StorePass {
         }
     }
 
-    private mutating func prepare(
-        _ operations: ArraySlice<StoreQueue.Operation>, of shard: any StoreClient, on store: ObjectStore,
-        time: CommonTime, clock: () -> Instant,
-        isFull: (Int) -> Bool
-    ) -> ArraySlice<StoreQueue.Operation> {
-        var next: Int = operations.startIndex
+    /// Prepares the rest of ``operations`` until the batch is full, or until it would wait and may not.
+    private mutating func prepareOperations(
+        on store: ObjectStore, mayWait: Bool, time: CommonTime, clock: () -> Instant, limits: Limits
+    ) {
+        guard let (rest, shard) = operations.take() else { return }
+        var next: Int = rest.startIndex
         var prepared: [(CallID, PreparedOperation)] = []
-        var calls: [CallID] = []
-        calls.reserveCapacity(operations.count)
-        while !isFull(count), next < operations.endIndex {
-            if let tokens = (next..<operations.endIndex).prefetchGroup({ operations[$0].objectToken }) {
-                store.prefetch(tokens)
-            }
-            let call: CallID = operations[next].call
+        if stored.last?.shard !== shard { stored.append((shard, [])) }
+        while next < rest.endIndex, mayWait || rest[next].isQuick, !limits.areReached(by: count, in: store) {
+            if let tokens = (next..<rest.endIndex).prefetchGroup({ rest[$0].objectToken }) { store.prefetch(tokens) }
+            let call: CallID = rest[next].call
             let result: PreparedOperation =
-                isLate(for: operations[next].latest, clock)
+                isLate(for: rest[next].latest, clock)
                 ? .refused(.tooLate)
-                : store.prepare(operations[next].operation.withFixedExpiry(at: time), wall: time.wall)
+                : store.prepare(rest[next].operation.withFixedExpiry(at: time), wall: time.wall)
             if !result.isAccepted {
-                prepared.reserveCapacity(operations.count)
+                if !mayWait, case .refused(.storage) = result { break }
+                prepared.reserveCapacity(rest.count)
                 prepared.append((call, result))
             }
             // The commit is reported for a refused operation too, where it only means that the batch has ended.
-            calls.append(call)
-            count += 1
-            admitted.operations += 1
-            admitted.bytes += operations[next].byteCount
+            stored[stored.count - 1].calls.append(call)
+            countOne(of: rest[next].byteCount, isQuick: rest[next].isQuick)
             next += 1
         }
-        if !prepared.isEmpty {
-            shard.prepared(prepared)
-        }
-        stored.append((shard, calls))
-        return operations[next...]
+        if !prepared.isEmpty { shard.prepared(prepared) }
+        if next < rest.endIndex { operations = (rest[next...], shard) }
     }
 
-    private mutating func perform(
-        _ tasks: ArraySlice<RegisterTask>, of shard: any RegisterClient, on store: ObjectStore, time: CommonTime,
-        clock: () -> Instant, isFull: (Int) -> Bool
-    ) -> ArraySlice<RegisterTask> {
-        var (rest, events, calls) = (tasks, [AtomicEvent](), [CallID]())
-        while !isFull(count), let task = rest.popFirst() {
-            let result = task.perform(on: store, time: time, now: clock(), interpreter: interpreter)
+    /// Does the same for ``registers``.
+    private mutating func performSteps(
+        on store: ObjectStore, mayWait: Bool, time: CommonTime, clock: () -> Instant, limits: Limits
+    ) {
+        guard case (var rest, let shard)? = registers.take() else { return }
+        var events: [AtomicEvent] = []
+        events.reserveCapacity(rest.count)
+        if voted.last?.shard !== shard { voted.append((shard, [])) }
+        while let task = rest.first, case let isQuick = task.isQuick, mayWait || isQuick,
+            !limits.areReached(by: count, in: store)
+        {
+            let result: RegisterTask.Result = task.perform(
+                on: store, time: time, now: clock(), interpreter: interpreter)
+            if !mayWait, case .failure(.storage) = result { break }
+            if case .success = result { voted[voted.count - 1].calls.append(task.call) }
             events.append(.performed(task.call, result))
-            if case .success = result { calls.append(task.call) }
-            count += 1
-            admitted.operations += 1
-            admitted.bytes += task.byteCount
+            countOne(of: task.byteCount, isQuick: isQuick)
+            rest.removeFirst()
         }
-        shard.handle(events)
-        voted.append((shard, calls))
-        return rest
+        if !events.isEmpty { shard.handle(events) }
+        if !rest.isEmpty { registers = (rest, shard) }
+    }
+
+    private mutating func countOne(of byteCount: Int, isQuick: Bool) {
+        count += 1
+        if !isQuick { hasSlowWork = true }
+        admitted.operations += 1
+        admitted.bytes += byteCount
     }
 
     private func isLate(for latest: Instant, _ clock: () -> Instant) -> Bool {
@@ -244,7 +284,7 @@ package struct StorePass {
             for read in readsAfterSync { read.completion(.failed) }
         }
         defer {
-            count = 0
+            (count, hasSlowWork) = (0, false)
             stored = []
             voted = []
             written = []
@@ -259,7 +299,7 @@ package struct StorePass {
 extension StoreOperation {
     /// Returns the operation with a time to live that counts from the latest time that may be right.
     @inline(__always)
-    fileprivate func withFixedExpiry(at time: CommonTime) -> StoreOperation {
+    fileprivate consuming func withFixedExpiry(at time: CommonTime) -> StoreOperation {
         guard case .disputed(let milliseconds) = time.agreement, case .write(var write) = self,
             case .after = write.expiry
         else { return self }

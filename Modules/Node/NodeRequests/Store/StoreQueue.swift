@@ -24,13 +24,16 @@ package struct StoreQueue: Sendable {
         /// The last instant at which it may be prepared.
         let latest: Instant
         let objectToken: UInt64?
+        /// Whether an event loop may prepare it.
+        let isQuick: Bool
 
         /// Creates an operation, and computes its size.
-        package init(call: CallID, operation: StoreOperation) {
+        package init(call: CallID, operation: consuming StoreOperation) {
             self.call = call
             byteCount = operation.byteCount
             latest = if case .write(let write) = operation { write.latest } else { .distantFuture }
             objectToken = operation.objectToken
+            isQuick = byteCount <= ObjectSize.small && operation.storesPlainKey
             self.operation = operation
         }
     }
@@ -110,6 +113,7 @@ package struct StoreQueue: Sendable {
     /// Adds steps of atomic operations. Returns the events for those that were rejected, like operations.
     package mutating func submit(_ tasks: [RegisterTask], from receiver: any RegisterClient) -> [AtomicEvent] {
         var (taken, rejected) = ([RegisterTask](), [AtomicEvent]())
+        taken.reserveCapacity(tasks.count)
         for task in tasks {
             if !isClosed, admission.admit(byteCount: task.byteCount) {
                 taken.append(task)

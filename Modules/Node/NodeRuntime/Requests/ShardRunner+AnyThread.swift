@@ -71,6 +71,10 @@ extension ShardRunner {
     }
 
     func prepared(_ results: [(CallID, PreparedOperation)]) {
+        if isSubmitting {
+            for (call, result) in results { events.emit(.prepared(call, result)) }
+            return
+        }
         eventLoop.execute {
             for (call, result) in results { self.add(.prepared(call, result)) }
             self.finishBatchSoon()
@@ -78,7 +82,9 @@ extension ShardRunner {
     }
 
     func committed(_ calls: [CallID], _ failure: StorageFailure?) {
+        let posted: Instant = Clock.now()
         eventLoop.execute {
+            self.storage.note(lag: posted.nanoseconds(to: Clock.now()))
             for call in calls { self.add(.committed(call, failure)) }
             self.finishBatchSoon()
         }

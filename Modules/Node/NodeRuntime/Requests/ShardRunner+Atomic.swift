@@ -40,8 +40,14 @@ struct AtomicDriver {
 extension ShardRunner: RegisterClient {
     /// Handles events from any thread, as one batch.
     func handle(_ events: [AtomicEvent]) {
+        if isSubmitting {
+            for index in events.indices { self.events.emit(.atomic(events[index])) }
+            return
+        }
+        let posted: Instant = Clock.now()
         eventLoop.execute {
-            for event in events { self.add(.atomic(event)) }
+            if case .committed = events.first { self.storage.note(lag: posted.nanoseconds(to: Clock.now())) }
+            for index in events.indices { self.add(.atomic(events[index])) }
             self.finishBatchSoon()
         }
     }
@@ -65,6 +71,7 @@ extension ShardRunner: RegisterClient {
         case .store(let task):
             atomics.tasks.append(task)
         case .run(let run, let call):
+            if let result = storage.programs.performQuickly(run) { return events.emit(.atomic(.ran(call, result))) }
             storage.programs.perform(run) { self.handle([.ran(call, $0)]) }
         case .storeHasForgotten(let count):
             atomics.control?.storeHasForgotten(count)
@@ -77,6 +84,7 @@ extension ShardRunner: RegisterClient {
     func submitRegisterTasks() {
         let tasks = atomics.tasks
         atomics.tasks = []
-        for rejection in storage.submit(tasks, from: self) { events.emit(.atomic(rejection)) }
+        atomics.tasks.reserveCapacity(tasks.count)
+        for rejection in submit({ storage.submit(tasks, from: self) }) { events.emit(.atomic(rejection)) }
     }
 }

@@ -67,6 +67,7 @@ final class ShardRunner: @unchecked Sendable {
     private let index: UInt32
     private var isFinishScheduled: Bool = false
     var isCarryingOut: Bool = false
+    private var isInSubmission: Bool = false
     var isStopped: Bool = false
     /// The time of the turn's first event.
     private var batchBegan: Instant?
@@ -122,7 +123,7 @@ final class ShardRunner: @unchecked Sendable {
 
     /// Adds a client's request to the batch. `trace` gets its name before the shard does.
     func add(
-        _ request: KeyRequest, via interface: RequestInterface, for recipient: ClientCalls.Recipient,
+        _ request: consuming KeyRequest, via interface: RequestInterface, for recipient: ClientCalls.Recipient,
         at arrival: Instant, trace: (Caller) -> Void = { _ in }
     ) {
         guard let caller = calls.add(request, via: interface, for: recipient, at: arrival) else { return }
@@ -194,11 +195,21 @@ final class ShardRunner: @unchecked Sendable {
         }
     }
 
+    /// Whether this thread is passing the shard's work to the store, so that reports can still join the batch.
+    var isSubmitting: Bool { eventLoop.inEventLoop && isInSubmission }
+
+    /// Runs `body`, which passes work to the store, and returns what that has rejected.
+    func submit<Rejection>(_ body: () -> [Rejection]) -> [Rejection] {
+        isInSubmission = true
+        defer { isInSubmission = false }
+        return body()
+    }
+
     private func submitOperations() {
         let batch = operations
         operations = []
         operations.reserveCapacity(batch.count)
-        for (call, refusal) in storage.submit(batch, from: self) {
+        for (call, refusal) in submit({ storage.submit(batch, from: self) }) {
             events.emit(.prepared(call, .refused(refusal)))
         }
     }

@@ -18,13 +18,18 @@ struct ProgramThreads: Sendable {
     private let threads: NIOThreadPool
     private let databaseThreads: NIOThreadPool
     private let interpreter: ProgramInterpreter
+    private let quickInterpreter: ProgramInterpreter
     private let time: ClusterTime
 
-    init(_ interpreter: @escaping ProgramInterpreter, time: ClusterTime, memoryLimit: Int?) {
+    init(
+        _ interpreter: @escaping ProgramInterpreter, quick: @escaping ProgramInterpreter, time: ClusterTime,
+        memoryLimit: Int?
+    ) {
         let counts = Self.counts(cores: UsableCores.current, memoryLimit: memoryLimit)
         threads = NIOThreadPool(numberOfThreads: counts.shared)
         databaseThreads = NIOThreadPool(numberOfThreads: counts.forDatabases)
         self.interpreter = interpreter
+        quickInterpreter = quick
         self.time = time
         threads.start()
         databaseThreads.start()
@@ -35,6 +40,14 @@ struct ProgramThreads: Sendable {
         let affordable = (memoryLimit ?? .max) / memoryPerThread
         let shared: Int = min(max(affordable, 2), wanted(in: countRange))
         return (shared, min(2 + affordable / 2, wanted(in: databaseCountRange)))
+    }
+
+    /// Performs a small run on this thread, which costs less than the way to another. Returns `nil` if the run is large
+    /// or an operation has failed, as each script and each slow program does here.
+    func performQuickly(_ run: BatchRun) -> BatchRun.Result? {
+        guard run.isSmall else { return nil }
+        let result: BatchRun.Result = run.perform(at: time.read(), interpreter: quickInterpreter, clock: Clock.now)
+        return result.responses.contains { if case .failed = $0 { true } else { false } } ? nil : result
     }
 
     /// Performs a run when it is its turn. After ``stop()``, `completion` is not called.

@@ -13,8 +13,7 @@ import StateMachines
 import Storage
 import Synchronization
 
-/// Drives the store on a thread of its own. While the disk syncs one batch, the operations of all shards are collected
-/// for the next.
+/// Drives the store. While the disk syncs one batch, the operations of all shards are collected for the next.
 ///
 /// `StoreQueue` and `StorePass` in `NodeRequests` decide what happens to them; this type has the threads. Operations
 /// and reads that wait are limited by `StoreAdmission` and ``readLimit``, even if the disk hangs. Tasks are limited by
@@ -24,19 +23,6 @@ final class StorageRunner: Sendable {
     /// The maximum number of reads that wait for the disk. Further ones fail with ``StorageFailure/busy``.
     static let readLimit = 4096
 
-    /// What waits for the write thread, and whether that was told to store it.
-    private struct Queue: Sendable {
-        var work: StoreQueue
-        var isScheduled = false
-
-        /// Returns whether a job for the write thread must be scheduled, and marks it as scheduled.
-        mutating func mustSchedule() -> Bool {
-            guard !isScheduled, !work.isEmpty else { return false }
-            isScheduled = true
-            return true
-        }
-    }
-
     /// Reads the store, on any thread.
     let reader: ObjectReader
     /// The time by which writes are stamped and values expire.
@@ -45,20 +31,18 @@ final class StorageRunner: Sendable {
     let programs: ProgramThreads
     /// The admission of clients' requests, which follows how busy the threads are.
     let traffic: Traffic?
-    private let queue: Mutex<Queue>
     private let waitingReads = Atomic(0)
     private let isBuildingKeyTables: Atomic<Bool> = Atomic(false)
-    private let writeThread: NIOThreadPool
+    private let writeThread: WriteThread
     private let readThreads: NIOThreadPool
     /// Transfers and comparisons have threads of their own, so that reads of clients never wait behind them.
     private let taskThreads = NIOThreadPool(numberOfThreads: 3)
-    private let writer: StorageWriter
     private let engine: any StorageEngine
     private let ring: RingConfiguration
     private let membershipFile: MembershipFile
     private let observers: NodeObservers
 
-    /// Creates a runner. From now on, only its write thread may use the store and the node's files.
+    /// Creates a runner. From now on, only its ``WriteThread`` may use the store and the node's files.
     init(
         store: ObjectStore, home: NodeHome, engine: any StorageEngine, policy: MaintenancePolicy = MaintenancePolicy(),
         traffic: Traffic? = nil, memory: ProcessMemory? = nil,
@@ -78,33 +62,38 @@ final class StorageRunner: Sendable {
             ScriptMemory.shared.limit(to: limit.bufferBytes)
             ScriptMemory.databases.limit(to: ScriptMemory.limitForDatabases(within: limit.byteCount))
         }
-        programs = ProgramThreads(interpreter, time: time, memoryLimit: memory?.limit?.byteCount)
+        programs = ProgramThreads(
+            interpreter, quick: outputs.limiting(RedisInterpreter.quick(within: scriptTimeLimit)), time: time,
+            memoryLimit: memory?.limit?.byteCount)
         if let limit = memory?.limit { work.admission.byteLimit = min(work.admission.byteLimit, limit.queueBytes) }
-        queue = Mutex(Queue(work: work))
         membershipFile = home.membershipFile
         self.observers = observers
-        writer = StorageWriter(
+        let writer: StorageWriter = StorageWriter(
             StoreMaintenance(of: store, on: engine, policy: policy, at: Clock.now()), identity: home.identity,
             engine: engine, time: time, memory: memory, observers: observers)
-        writeThread = NIOThreadPool(numberOfThreads: 1)
+        writeThread = WriteThread(
+            writer, queue: work, time: time, disk: disk, traffic: traffic, observers: observers
+        ) { [taskThreads, reader, ring] read in
+            taskThreads.submit { state in
+                guard case .active = state else { return read.completion(.failed) }
+                read.completion(read.task.read(from: reader, ring: ring))
+            }
+        }
         readThreads = NIOThreadPool(numberOfThreads: 4)
-        writeThread.start()
         readThreads.start()
         taskThreads.start()
     }
 
-    /// Submits operations of a shard.
+    private var writer: StorageWriter { writeThread.writer }
+
+    /// Submits operations of a shard, which may be told on this thread that they are prepared.
     ///
     /// Returns the operations that were rejected, because the queue is full or the store is closed. They had no effect
     /// and get no callback. All others do.
     func submit(_ operations: [StoreQueue.Operation], from shard: any StoreClient) -> [(CallID, StoreRefusal)] {
-        let (refused, mustSchedule, beginsToRefuse) = queue.withLock { queue in
-            let wasRefusing = queue.work.isRefusing
-            let refused = queue.work.submit(operations, from: shard)
-            return (refused, queue.mustSchedule(), queue.work.isRefusing && !wasRefusing)
-        }
-        if mustSchedule {
-            schedule()
+        let (refused, beginsToRefuse) = writeThread.submitAndPrepare { queue in
+            let wasRefusing = queue.isRefusing
+            return (queue.submit(operations, from: shard), queue.isRefusing && !wasRefusing)
         }
         if beginsToRefuse {
             observers.observe(.store(.overloaded(true)))
@@ -115,12 +104,12 @@ final class StorageRunner: Sendable {
         return refused
     }
 
+    /// Notes how long the report of a commit has waited for an event loop (`CommitPacer`).
+    func note(lag nanoseconds: Int64) { writeThread.note(lag: nanoseconds) }
+
     /// Submits steps of atomic operations, and returns the events for those that were rejected.
     func submit(_ tasks: [RegisterTask], from shard: any RegisterClient) -> [AtomicEvent] {
-        let (rejected, mustSchedule) = queue.withLock { ($0.work.submit(tasks, from: shard), $0.mustSchedule()) }
-        if mustSchedule {
-            schedule()
-        }
+        let rejected = writeThread.submitAndPrepare { $0.submit(tasks, from: shard) }
         if !rejected.isEmpty {
             observers.observe(.store(.rejected(operations: rejected.count)))
         }
@@ -258,84 +247,19 @@ final class StorageRunner: Sendable {
 
     /// The operations and the number of reads that wait for the disk.
     var backlog: (writes: StoreAdmission, reads: Int) {
-        (queue.withLock { $0.work.admission }, waitingReads.load(ordering: .relaxed))
+        (writeThread.admission, waitingReads.load(ordering: .relaxed))
     }
 
     /// Finishes pending operations, closes the engine, and stops the threads.
     func close() async {
-        let wasOpen = queue.withLock { queue in
-            defer { queue.work.isClosed = true }
-            return !queue.work.isClosed
-        }
-        guard wasOpen else { return }
-        await withCheckedContinuation { (done: CheckedContinuation<Void, Never>) in
-            writeThread.submit { _ in
-                self.drain {}
-                self.writer.close()
-                done.resume()
-            }
-        }
+        guard await writeThread.close() else { return }
         await programs.stop()
         try? await readThreads.shutdownGracefully()
         try? await taskThreads.shutdownGracefully()
-        try? await writeThread.shutdownGracefully()
     }
 
     /// Adds work for the write thread. Returns `false` if the store is closed.
     private func enqueue(_ work: StoreQueue.Work) -> Bool {
-        let (isTaken, mustSchedule) = queue.withLock { queue in
-            (queue.work.submit(work), queue.mustSchedule())
-        }
-        if mustSchedule {
-            schedule()
-        }
-        return isTaken
-    }
-
-    private func schedule() {
-        writeThread.submit { _ in self.disk.watch { self.drain(endStep: $0) } }
-    }
-
-    /// Performs all pending work, including what is added in the meantime.
-    private func drain(endStep: () -> Void) {
-        while true {
-            let gathered = queue.withLock { queue -> StorePass? in
-                guard !queue.work.isEmpty else {
-                    queue.isScheduled = false
-                    return nil
-                }
-                return queue.work.takeAll()
-            }
-            guard var pass = gathered else {
-                // Reclaims space until there is new work or the store is closed.
-                writer.idle {
-                    endStep()
-                    return queue.withLock { !$0.work.isEmpty || $0.work.isClosed }
-                }
-                return
-            }
-            while case let began = Clock.now(),
-                pass.prepare(on: writer.store, writer.identity, time: time.read(), clock: Clock.now)
-            {
-                let (prepared, byteCount): (Instant, Int) = (Clock.now(), writer.store.batchByteCount)
-                traffic?.end(.store, lasting: began.nanoseconds(to: prepared))
-                let hasBatch = !writer.store.isBatchEmpty
-                let failure = writer.commitAndMeasure()
-                if hasBatch { disk.noteCommit(of: byteCount, since: prepared) }
-                endStep()
-                traffic?.end(.disk(byteCount: byteCount), lasting: prepared.nanoseconds(to: Clock.now()))
-                let admitted = pass.admitted
-                if queue.withLock({ $0.work.release(admitted) }) {
-                    observers.observe(.store(.overloaded(false)))
-                }
-                for (task, completion) in pass.finish(failure, on: writer.store) {
-                    taskThreads.submit { state in
-                        guard case .active = state else { return completion(.failed) }
-                        completion(task.read(from: self.reader, ring: self.ring))
-                    }
-                }
-            }
-            writer.maintainBetweenWrites()
-        }
+        writeThread.submit { $0.submit(work) }
     }
 }

@@ -5,10 +5,11 @@ import StateMachines
 import Storage
 import Synchronization
 
-/// Everything that only the write thread uses: the node's identity file, and the store with its maintenance.
-// Unchecked, because everything except what has a lock is only used in jobs of the single write thread.
+/// What the ``WriteThread`` works on: the node's identity file, and the store with its maintenance.
+// Unchecked, because everything except what has a lock is only used by the thread that has the store.
 final class StorageWriter: @unchecked Sendable {
     let identity: IdentityFile
+    var pacer: CommitPacer = CommitPacer()
     private var maintenance: StoreMaintenance
     private var observations = Effects<StoreObservation>()
     private let engine: any StorageEngine

@@ -33,7 +33,7 @@ enum PlantedBugList {
         .undeliveredHintIsDropped, .unreachableMemberIsRemoved, .incarnationIsForgotten, .accusedDoesNotContradict,
         .leavesBeforeHandover, .digestKeepsReplacedRecords, .repairSkipsTombstones, .largeDifferenceIsSkipped,
         .listingSkipsToTheLaterEnd, .failedComparisonIsNotRepeated, .gaugeCountsKeysTwice, .unexpiredValueIsReaped,
-        .blockedRoundIsTheLast, .generationIsNotLoaded, .tombstoneBeatsUnseenValue,
+        .blockedRoundIsTheLast, .generationIsNotLoaded, .tombstoneBeatsUnseenValue, .uncachedCopyIsAbsent,
     ]
 
     /// The bugs that certain faults provoke, so that few seeds are needed.

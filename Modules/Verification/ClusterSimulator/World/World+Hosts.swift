@@ -173,6 +173,8 @@ extension World {
         configuration.shards = options.shards
         configuration.isAsynchronous = options.isAsynchronous
         configuration.slowReadRarity = options.slowReadRarity
+        // Such a store leaves the writes of existing keys to its write thread.
+        host.fileSystem.setCached(options.slowReadRarity == 0 || host.index.isMultiple(of: 2))
         if let limits = options.storeLimits {
             (configuration.admission.operationLimit, configuration.admission.hintReserve) = (
                 limits.waiting, limits.waiting

@@ -26,7 +26,7 @@ struct Forwards {
     // MARK: - The search for a coordinator
 
     /// Returns the position of the coordinator for a write, by the ``MemberRanking``.
-    func coordinator(
+    mutating func coordinator(
         of plan: inout ReplicaPlan, besides tried: PositionSet, isSloppy: Bool, _ context: borrowing ShardContext
     ) -> Int? {
         let (own, now, isStopping): (NodeID, Instant, Bool) = (context.view.own, context.now, context.isStopping)

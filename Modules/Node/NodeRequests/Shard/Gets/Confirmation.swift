@@ -62,7 +62,7 @@ struct Confirmation {
     /// The other replicas that have not got their questions.
     var unsent: PositionSet { hasSent ? [] : asked - PositionSet(own) }
 
-    func load(as slot: SlotID, into effects: inout Effects<RequestEffect>) {
+    mutating func load(as slot: SlotID, into effects: inout Effects<RequestEffect>) {
         let known: KnownCopy? = hash.map { KnownCopy(hash: $0, forgettings: plan.view.standing.forgettings) }
         effects.emit(
             .load(CallID(.confirmations, slot, position: own), token: token.value, key: read.request.key, unless: known)

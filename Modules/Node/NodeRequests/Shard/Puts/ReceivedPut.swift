@@ -24,12 +24,26 @@ final class ReceivedPut: Sendable {
     /// If a local read has become this atomic operation, the plain writes that it has found. The response gets them
     /// too, because the proposer's majority need not meet a local quorum.
     let localWrites: Object?
+    /// Whether it is a plain write that replaces what its coordinator has not seen.
+    let replacesUnseen: Bool
+    /// Whether it is a delete that is to remove whatever the key has.
+    let deletesUnseen: Bool
+    private let returnsObject: Bool
 
     init(
         _ request: WriteRequest, of caller: Caller, token: Token, began: Instant, deadline: Instant, latest: Instant,
         isFromPeer: Bool, localWrites: Object? = nil
     ) {
-        (self.request, key, options) = (request, request.key, request.options)
+        switch request {
+        case .plain(let put):
+            (key, options) = (put.key, put.options)
+            (replacesUnseen, returnsObject) = (put.replacesUnseen, put.returnsObject)
+            deletesUnseen = replacesUnseen && put.content == .tombstone
+        case .atomic(let command):
+            (key, options) = (command.key, command.options)
+            (replacesUnseen, returnsObject, deletesUnseen) = (false, false, false)
+        }
+        self.request = request
         self.caller = caller
         self.token = token
         self.began = began
@@ -51,16 +65,6 @@ final class ReceivedPut: Sendable {
 
     /// Whether this is a read that has become an atomic operation, and so can be repeated.
     var isRead: Bool { request.operation?.change == AtomicOperation.Change.none }
-
-    /// Whether it is a plain write that replaces what its coordinator has not seen.
-    var replacesUnseen: Bool {
-        if case .plain(let request) = request { request.replacesUnseen } else { false }
-    }
-
-    /// Whether it is a delete that is to remove whatever the key has.
-    var deletesUnseen: Bool {
-        if case .plain(let request) = request { request.content == .tombstone && request.replacesUnseen } else { false }
-    }
 
     /// Whether it writes the head or a page of a group.
     var isOfGroup: Bool { ClosedKeys.contains(key) }
@@ -122,8 +126,7 @@ final class ReceivedPut: Sendable {
 
     /// Returns the response to a plain write that has succeeded.
     func success(_ made: LocalWrite.Made) -> KeyResponse {
-        guard case .plain(let request) = request else { preconditionFailure("\(request) is not a plain write") }
-        return .written(dot: made.dot, object: request.returnsObject ? made.object.visible : nil)
+        .written(dot: made.dot, object: returnsObject ? made.object.visible : nil)
     }
 }
 

@@ -21,13 +21,13 @@ enum PreparedCopy {
 }
 
 extension StoreOperation {
-    /// Returns the operation with which a replica stores another node's object: its stage of a write without a context,
-    /// which reports if that write has not seen all, or else a merge.
+    /// Returns the operation with which a replica stores another node's object. For a write without a context, it
+    /// reports if that has not seen all.
     static func storing(
         _ object: Object, token: Token, key: ByteBuffer, generation: ReapGeneration, asksForUnseen: Bool
     ) -> StoreOperation {
         asksForUnseen
-            ? .write(ClientWrite(replicating: object, token: token.value, key: key, generation: generation))
+            ? .replicate(token: token.value, key: key, object: object, generation: generation)
             : .merge(token: token.value, key: key, object: object, generation: generation)
     }
 }
