@@ -93,10 +93,10 @@ start_counted() {
 }
 
 start_counted 1
-within put 30 8.5
+within put 29 7
 within get 11 3.5
 start_counted 3
-within put 74 26
+within put 71 24.5
 within get 29 13.5
 # A hedged read asks one other replica, by hash. Some ask the third too.
 start_counted 3 on

@@ -58,8 +58,8 @@ final class WriteThread: Sendable {
         }
     }
 
-    /// The time after which a pausing thread looks for work that only it can do, in nanoseconds.
-    private static let sleepStep: Int64 = 1_000_000
+    /// The length from which a pause can end halfway, for work that only this thread can do. In nanoseconds.
+    private static let longPause: Int64 = 2_000_000
 
     let writer: StorageWriter
     private let state: Mutex<State>
@@ -218,9 +218,12 @@ final class WriteThread: Sendable {
         var pass: StorePass?
         state.withLock { pass = $0.takeWork() }
         if let pass = pass.take() { prepareAndLend(pass, room: room) }
-        // It sleeps in steps, because the timeout of a semaphore follows the wall clock, which can jump.
-        while state.withLock({ $0.isLent }), case let rest = Clock.now().nanoseconds(to: end), rest > 0 {
-            usleep(UInt32((rest < 2 * Self.sleepStep ? rest : Self.sleepStep) / 1000))
+        // It looks again halfway, because the timeout of a semaphore follows the wall clock, which can jump.
+        for parts in Clock.now().nanoseconds(to: end) < Self.longPause ? [1] : [2, 1] as [Int64] {
+            guard state.withLock({ $0.isLent }), case let rest = Clock.now().nanoseconds(to: end), rest > 0 else {
+                return
+            }
+            usleep(UInt32(rest / parts / 1000))
         }
     }
 
