@@ -218,7 +218,10 @@ struct StorageRunnerTests {
             try? await Task.sleep(for: .milliseconds(1))
             let shard = RecordingShard()
             _ = storage.submit([write(number)], from: shard)
-            if shard.record.withLock({ $0.threads == [pthread_self()] }) || Task.isCancelled { return number + 1 }
+            guard shard.record.withLock({ $0.threads == [pthread_self()] }) || Task.isCancelled else { continue }
+            _ = await finish(storage)
+            #expect(shard.record.withLock { $0.order.count } == 1)
+            return number + 1
         }
         return 0
     }
@@ -228,7 +231,6 @@ struct StorageRunnerTests {
         let fileSystem = HaltingFileSystem()
         let storage = try runner(on: fileSystem)
         let next = await borrow(storage)
-        _ = await finish(storage)
         let shard = RecordingShard()
         fileSystem.gate.shut()
         _ = storage.submit([write(next)], from: shard)
@@ -244,7 +246,7 @@ struct StorageRunnerTests {
     func borrowers() async throws {
         let node = try StoreFixture(on: VirtualFileSystem())
         let storage = StorageRunner(store: node.store, home: node.home, engine: node.engine, observers: NodeObservers())
-        storage.note(lag: 200_000)
+        storage.note(lag: 2_000_000)
         let (shard, sameKey) = (RecordingShard(), write(0).operation)
         let taken = await withTaskGroup(of: Int.self) { group in
             for thread in 0..<3 {
@@ -253,8 +255,12 @@ struct StorageRunnerTests {
                         let call = CallID(rawValue: UInt64(3 * number + thread + 1))
                         let refused = storage.submit([.init(call: call, operation: sameKey)], from: shard)
                         guard refused.isEmpty else { return number }
-                        if number.isMultiple(of: 4) { try? await Task.sleep(for: .microseconds(50)) }
-                        if thread == 0, number == 500 { await storage.close() }
+                        if number % 4 == 3 { _ = await finish(storage) }
+                        // The write thread has prepared the first write.
+                        let borrowed = shard.record.withLock { all in all.threads.count { $0 != all.threads[0] } }
+                        if thread == 0, borrowed >= 200 || Task.isCancelled { await storage.close() }
+                        // The long sleeps let even a slow write thread become idle.
+                        try? await Task.sleep(for: .microseconds(number % 4 == 3 ? 10_000 : 200))
                     }
                     return 0
                 }
@@ -262,7 +268,7 @@ struct StorageRunnerTests {
             return await group.reduce(0, +)
         }
         shard.record.withLock { record in
-            #expect(taken > 500 && record.order.count == taken && record.committed.values.allSatisfy { $0 == nil })
+            #expect(taken >= 200 && record.order.count == taken && record.committed.values.allSatisfy { $0 == nil })
             #expect(record.dots.map(\.counter) == Array(1...UInt64(taken)))
         }
     }
