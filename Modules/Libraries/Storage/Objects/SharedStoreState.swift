@@ -1,6 +1,6 @@
 import Synchronization
 
-/// What an ``ObjectStore`` tells its readers, apart from its records. Only the thread that writes changes it,
+/// What an ``ObjectStore`` tells its readers, apart from its records. Only the thread that has it changes this,
 /// except in ``ObjectReader/voidsFirstVote()``.
 final class SharedStoreState: Sendable {
     /// The number of the generation on disk. It changes after the batch with it has become visible.

@@ -5,7 +5,7 @@ import Ring
 import StateMachines
 import Storage
 
-/// The work that waits for the thread that writes: operations of shards, and tasks of the control plane.
+/// The work that waits for the store: operations of shards, and tasks of the control plane.
 ///
 /// ``StoreAdmission`` limits the operations. The state machines that request tasks limit these themselves.
 ///
